@@ -1,7 +1,7 @@
 package dev.flotilla.bench;
 
 import dev.flotilla.bench.etcd.FanOut;
-import dev.flotilla.bench.etcd.LeaseRenewals;
+import dev.flotilla.bench.etcd.KeepAlives;
 import dev.flotilla.bench.etcd.Measurement;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -76,7 +76,7 @@ final class EtcdCommand implements Callable<Integer> {
       try (FanOut fanOut = new FanOut(channels, watchers)) {
         print(out, "fan-out", watchers, fanOut);
       }
-      try (LeaseRenewals renewals = new LeaseRenewals(channels, leases)) {
+      try (KeepAlives renewals = new KeepAlives(channels, leases)) {
         print(out, "renewals", leases, renewals);
       }
     } finally {

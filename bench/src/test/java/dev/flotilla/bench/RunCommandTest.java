@@ -11,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import picocli.CommandLine;
@@ -20,11 +19,6 @@ import tools.jackson.databind.json.JsonMapper;
 
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RunCommandTest {
-
-  @BeforeAll
-  static void warmUp() throws IOException {
-    FakeFormService.warmUp();
-  }
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
 

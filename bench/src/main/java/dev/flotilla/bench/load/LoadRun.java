@@ -27,6 +27,11 @@ public final class LoadRun {
   private static final int LOAD_CONNECTIONS = 128;
   private static final long LOAD_TIMEOUT_NANOS = 1_800 * TICK_NANOS;
 
+  /** A 99th percentile needs a hundred answers. */
+  private static final int MIN_ANSWERS = 100;
+
+  private static final long MAX_EXTENSION_NANOS = 15 * TICK_NANOS;
+
   /** The parts of a run, in order. */
   public enum Phase {
     /** Every key is written once. */
@@ -102,7 +107,8 @@ public final class LoadRun {
   }
 
   /**
-   * Collects second by second until the time is over or the loops are done.
+   * Collects second by second until the time is over or the loops are done. A measurement with too
+   * few answers to mean anything goes on until it has enough, for a limited time.
    *
    * @return successes a second in each of them
    */
@@ -112,8 +118,16 @@ public final class LoadRun {
     long began = nanoTime.getAsLong();
     long last = began;
     boolean done = false;
-    while (!done && last - began < lengthNanos) {
-      done = loops.awaitDone(Math.min(TICK_NANOS, lengthNanos - (last - began)));
+    while (!done) {
+      long left = lengthNanos - (last - began);
+      boolean extended =
+          phase == Phase.MEASURE
+              && total.successes() + total.failureCount() < MIN_ANSWERS
+              && -left < MAX_EXTENSION_NANOS;
+      if (left <= 0 && !extended) {
+        break;
+      }
+      done = loops.awaitDone(left > 0 ? Math.min(TICK_NANOS, left) : TICK_NANOS / 10);
       long now = nanoTime.getAsLong();
       Stats interval = new Stats();
       loops.stats.forEach(interval::take);

@@ -1,11 +1,7 @@
 package dev.flotilla.bench.fake;
 
-import dev.flotilla.bench.driver.Driver;
-import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.fake.FakeHttpServer.Reaction;
 import dev.flotilla.bench.fake.FakeHttpServer.Request;
-import dev.flotilla.bench.protocol.FormProtocol;
-import dev.flotilla.bench.protocol.SocketDriver;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -36,18 +32,6 @@ public final class FakeFormService implements AutoCloseable {
   public FakeFormService(int groups) throws IOException {
     this.groups = groups;
     this.server = new FakeHttpServer(request -> interceptor.get().around(request, this));
-  }
-
-  /**
-   * Has one request answered through a driver. Its first use loads libraries, which on a busy
-   * machine takes longer than the short runs of tests last.
-   */
-  public static void warmUp() throws IOException {
-    try (FakeFormService service = new FakeFormService(1);
-        Driver driver =
-            new SocketDriver<>(service.address(), 1, new FormProtocol("x"), 30_000_000_000L)) {
-      new AnswerList().one(driver, new LoadOperation.Set(new byte[] {'k'}, new byte[] {'v'}));
-    }
   }
 
   public InetSocketAddress address() {

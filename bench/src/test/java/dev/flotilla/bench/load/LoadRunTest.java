@@ -13,18 +13,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class LoadRunTest {
-
-  @BeforeAll
-  static void warmUp() throws IOException {
-    FakeFormService.warmUp();
-  }
 
   private static final long MILLIS = 1_000_000L;
 

@@ -8,10 +8,12 @@ import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
 import dev.flotilla.proto.etcd.v3.LeaseRevokeRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -21,7 +23,7 @@ import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /** Renews many leases in turn, as their owners' clients do, with some requests in flight. */
-public final class LeaseRenewals implements Measurement, AutoCloseable {
+public final class KeepAlives implements Measurement, AutoCloseable {
   private static final int IN_FLIGHT = 64;
   private static final int TTL_SECONDS = 600;
   private static final int TIMEOUT_SECONDS = 30;
@@ -35,12 +37,16 @@ public final class LeaseRenewals implements Measurement, AutoCloseable {
   private final List<Long> leases = new ArrayList<>();
   private final List<StreamObserver<LeaseKeepAliveRequest>> streams = new ArrayList<>();
   private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+
+  /** Leases without a renewal in flight. Streams answer in any order. */
+  private final Queue<Long> idle = new ArrayDeque<>();
+
   private int next;
 
   /**
    * @param channels shared by the leases, a stream on each
    */
-  public LeaseRenewals(List<ManagedChannel> channels, int count) throws InterruptedException {
+  public KeepAlives(List<ManagedChannel> channels, int count) throws InterruptedException {
     stub = LeaseGrpc.newFutureStub(channels.getFirst());
     LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();
     while (leases.size() < count) {
@@ -52,6 +58,7 @@ public final class LeaseRenewals implements Measurement, AutoCloseable {
         leases.add(resultOf(lease).getID());
       }
     }
+    idle.addAll(leases);
     for (ManagedChannel channel : channels) {
       streams.add(LeaseGrpc.newStub(channel).leaseKeepAlive(new Answers()));
     }
@@ -63,8 +70,8 @@ public final class LeaseRenewals implements Measurement, AutoCloseable {
     Map<Long, Long> sentNanos = new HashMap<>();
     long end = System.nanoTime() + nanos;
     for (long now = System.nanoTime(); now < end || !sentNanos.isEmpty(); now = System.nanoTime()) {
-      if (now < end && sentNanos.size() < Math.min(IN_FLIGHT, leases.size())) {
-        long lease = leases.get(next % leases.size());
+      if (now < end && sentNanos.size() < IN_FLIGHT && !idle.isEmpty()) {
+        long lease = idle.remove();
         sentNanos.put(lease, now);
         streams
             .get(next++ % streams.size())
@@ -76,6 +83,7 @@ public final class LeaseRenewals implements Measurement, AutoCloseable {
       if (answer == null || sent == null || answer.ttlSeconds == 0) {
         throw new IllegalStateException("a lease was not renewed: " + answer);
       }
+      idle.add(answer.lease);
       latencies.recordValue(System.nanoTime() - sent);
     }
     return latencies;
