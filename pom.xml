@@ -21,6 +21,7 @@
   <modules>
     <module>proto</module>
     <module>client</module>
+    <module>client/spring-boot-starter</module>
     <module>raft-node</module>
     <module>kv-fsm</module>
     <module>load-balancer</module>
@@ -53,11 +54,13 @@
     <grpc.version>1.85.1</grpc.version>
     <!-- The code generator; newer ones do not exist for Linux. -->
     <grpc-generator.version>1.83.1</grpc-generator.version>
+    <netty.version>4.2.21.Final</netty.version>
     <protobuf.version>4.35.1</protobuf.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <hash4j.version>0.31.0</hash4j.version>
     <resilience4j.version>2.4.0</resilience4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <nimbus.version>10.10</nimbus.version>
     <picocli.version>4.7.7</picocli.version>
     <helm-java.version>0.0.21</helm-java.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -71,6 +74,8 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <skipTests>false</skipTests>
+    <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
+    <openapi-generator.version>7.27.0</openapi-generator.version>
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
     <build-helper-maven-plugin.version>3.6.1</build-helper-maven-plugin.version>
     <maven-toolchains-plugin.version>3.2.0</maven-toolchains-plugin.version>
@@ -149,6 +154,14 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- Netty reads every byte from outside, so its newest patch is used, ahead of Spring Boot's. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <!-- JUnit runs every test; the BOM keeps its engine, API and platform in step. -->
       <dependency>
         <groupId>org.junit</groupId>
@@ -157,9 +170,8 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Spring Boot serves the HTTP front door, and its BOM also chooses Netty, Micrometer, SLF4J, Logback,
-           Caffeine, JSpecify, SnakeYAML, AssertJ and Awaitility, so that one tested set is used throughout.
-           Its Netty is a newer patch of the 4.2 line that gRPC itself asks for. -->
+      <!-- Spring Boot serves the HTTP front door, and its BOM also chooses Micrometer, SLF4J, Logback,
+           Caffeine, JSpecify, SnakeYAML, AssertJ and Awaitility, so that one tested set is used throughout. -->
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>

@@ -113,18 +113,29 @@
           <scope>test</scope>
         </dependency>
         <!-- SnakeYAML reads manifests of several documents as maps. -->
-    <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- The client's locks for ShedLock are tried with a cluster. -->
-    <dependency>
-      <groupId>net.javacrumbs.shedlock</groupId>
-      <artifactId>shedlock-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- Helm inside the JVM lints and renders the chart; its native library comes with it. -->
+        <dependency>
+          <groupId>org.yaml</groupId>
+          <artifactId>snakeyaml</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <!-- What the client offers to ShedLock and to Spring Boot is tried with a cluster. -->
+        <dependency>
+          <groupId>net.javacrumbs.shedlock</groupId>
+          <artifactId>shedlock-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.flotilla</groupId>
+          <artifactId>flotilla-spring-boot-starter</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-health</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <!-- Helm inside the JVM lints and renders the chart; its native library comes with it. -->
         <dependency>
           <groupId>com.marcnuri.helm-java</groupId>
           <artifactId>helm-java</artifactId>
@@ -156,6 +167,31 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <!-- CycloneDX writes the distribution's software bill of materials, which vulnerability scanners read. -->
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>${cyclonedx-maven-plugin.version}</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <outputFormat>json</outputFormat>
+                  <outputName>sbom.cdx</outputName>
+                  <outputDirectory>${project.build.directory}/flotilla</outputDirectory>
+                  <skipNotDeployed>false</skipNotDeployed>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <profile>

@@ -39,6 +39,12 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- Nimbus parses JSON Web Tokens and their keys, and checks signatures. -->
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+      <version>${nimbus.version}</version>
+    </dependency>
     <!-- Jackson reads and writes JSON. -->
     <dependency>
       <groupId>tools.jackson.core</groupId>
@@ -100,4 +106,36 @@
     <!-- The simulated disk. -->
     <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
   </properties>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <!-- openapi-generator makes clients of the API's description in a test, in a JVM of its own. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>assemble-lib</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>openapi-generator</id>
+                <phase>pre-integration-test</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <artifact>org.openapitools:openapi-generator-cli:${openapi-generator.version}</artifact>
+                  <stripVersion>true</stripVersion>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -30,10 +30,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -61,8 +63,8 @@ final class ClientRuntime implements AutoCloseable {
   private final Optional<MetaFollower> layout;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
-  /** The group with the ordered keyspace, the first if there are several; 0 = none. */
-  private final int keyspace;
+  /** The groups with an ordered keyspace, ascending by id. */
+  private final List<GroupView> keyspaces;
 
   private final List<Integer> shards;
 
@@ -100,12 +102,11 @@ final class ClientRuntime implements AutoCloseable {
                 : RouterEvents.NONE);
     this.walk = new KeyWalk(router, System::nanoTime);
     this.values = new ValueReader(router, System::nanoTime);
-    this.keyspace =
+    this.keyspaces =
         layout.groups().stream()
             .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
-            .mapToInt(GroupView::id)
-            .min()
-            .orElse(0);
+            .sorted(Comparator.comparingInt(GroupView::id))
+            .toList();
     this.shards =
         layout.groups().stream()
             .filter(group -> group.kind() == GroupKind.KV)
@@ -212,15 +213,34 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
+   * @param name of the group; null = the first
    * @throws NotAppliedException when the cluster has none
    */
-  int keyspace() {
-    if (keyspace == 0) {
-      throw new NotAppliedException(
-          Outcome.Reason.INVALID,
-          "the cluster has no group of the kind mvcc, which would hold these keys");
+  int keyspace(@Nullable String name) {
+    for (GroupView group : keyspaces) {
+      if (name == null || group.name().equals(name)) {
+        return group.id();
+      }
     }
-    return keyspace;
+    throw new NotAppliedException(
+        Outcome.Reason.INVALID,
+        "the cluster has no group of the kind mvcc"
+            + (name == null ? ", which would hold these keys" : " named " + name));
+  }
+
+  /** Names of the groups with users' keys that do not answer a probe in time. */
+  List<String> unavailableGroups(CallOptions options) {
+    Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
+    for (GroupView group : router.groups()) {
+      if (!group.isMeta()) {
+        failed.put(
+            group.name(),
+            execute(new KvRequest.Probe(group.id()), options)
+                .thenApply(KvAnswer.Failed.class::isInstance));
+      }
+    }
+    failed.values().removeIf(probe -> !await(probe, options, _ -> true));
+    return List.copyOf(failed.keySet());
   }
 
   /** The groups of the sharded store. */

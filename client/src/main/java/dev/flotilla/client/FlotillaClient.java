@@ -217,6 +217,17 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
+   * The counter under a key. Sends nothing.
+   *
+   * {@snippet :
+   * boolean allowed = client.counter("calls/alice").ttl(Duration.ofMinutes(1)).incrementUpTo(100);
+   * }
+   */
+  public Counter counter(String key) {
+    return new Counter(this, key, null);
+  }
+
+  /**
    * All keys that begin with a prefix in their order, read page by page while the stream is
    * consumed. See {@link Request#scan} for the guarantees of a scan over several pages.
    *
@@ -414,9 +425,39 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws NotAppliedException with the reason {@code INVALID} when the cluster has none
    */
   public Keyspace keyspace() {
+    return keyspaceOf(cluster.keyspace(null));
+  }
+
+  /**
+   * One of several keyspaces, by the name of its group.
+   *
+   * {@snippet :
+   * Lock lock = client.keyspace("jobs").lock("nightly");
+   * }
+   *
+   * @throws NotAppliedException with the reason {@code INVALID} when there is no such keyspace
+   */
+  public Keyspace keyspace(String group) {
+    return keyspaceOf(cluster.keyspace(group));
+  }
+
+  private Keyspace keyspaceOf(int group) {
     return new Keyspace(
-        new KeyspaceCalls(
-            cluster, new CallOptions(options.timeoutNanos(), null), cluster.keyspace()));
+        new KeyspaceCalls(cluster, new CallOptions(options.timeoutNanos(), null), group));
+  }
+
+  /**
+   * Checks the cluster's health: sends each group a request that needs its quorum and changes no
+   * key.
+   *
+   * {@snippet :
+   * boolean healthy = client.withTimeout(Duration.ofSeconds(1)).unavailableGroups().isEmpty();
+   * }
+   *
+   * @return names of the groups that did not answer in time
+   */
+  public List<String> unavailableGroups() {
+    return cluster.unavailableGroups(new CallOptions(options.timeoutNanos(), null));
   }
 
   /**

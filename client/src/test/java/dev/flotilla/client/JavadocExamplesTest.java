@@ -107,6 +107,7 @@ class JavadocExamplesTest {
         Request.Delete.class,
         Request.Add.class,
         Request.Scan.class,
+        Counter.class,
         Keyspace.class,
         Lease.class,
         Lock.class,

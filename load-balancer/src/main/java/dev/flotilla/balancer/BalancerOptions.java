@@ -1,6 +1,7 @@
 package dev.flotilla.balancer;
 
 import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
@@ -8,6 +9,7 @@ import dev.flotilla.client.discovery.Layout;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cluster one current member per group is enough; the balancer discovers the others
  * @param http its credentials are also for connections to nodes, and closed with the balancer
- * @param etcd the port for etcd's clients; null = none
+ * @param etcd the ports for etcd's clients, one for each namespace
  * @param access users and roles; null = those in the cluster
+ * @param jwt whose JSON Web Tokens are accepted; null = nobody's
  * @param auditSink where lines of the audit log go
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none
@@ -25,11 +28,12 @@ import org.jspecify.annotations.Nullable;
 public record BalancerOptions(
     Layout cluster,
     HttpOptions http,
-    @Nullable EtcdOptions etcd,
+    List<EtcdOptions> etcd,
     String version,
     GateLimits limits,
     RouterOptions routing,
     @Nullable AccessSource access,
+    @Nullable JwtOptions jwt,
     AuditTrail.Options audit,
     AuditTrail.Sink auditSink,
     @Nullable LocalNodes localNodes,

@@ -3,6 +3,9 @@ package dev.flotilla.balancer;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
+import dev.flotilla.balancer.access.JwtKeys;
+import dev.flotilla.balancer.access.JwtOptions;
+import dev.flotilla.balancer.access.JwtVerifier;
 import dev.flotilla.balancer.api.BalancerApi;
 import dev.flotilla.balancer.api.OperatorServices;
 import dev.flotilla.balancer.etcd.EtcdServices;
@@ -35,11 +38,13 @@ import io.prometheus.metrics.core.metrics.Info;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -127,7 +132,9 @@ public final class BalancerServer implements AutoCloseable {
             System::currentTimeMillis,
             () -> new TrafficMeter(registry, router::inFlight, System::nanoTime),
             audit::cluster);
-    AccessControl access = new AccessControl(access(options, router, environment, closers));
+    AccessControl access =
+        new AccessControl(
+            access(options, router, environment, closers), jwt(options.jwt(), closers));
     Gate gate = new Gate(router, options.limits(), access, audit, registry);
     KeyFeeds feeds = new KeyFeeds(router, cluster.groups(), environment, network.nextLoop());
     Routes routes =
@@ -147,8 +154,7 @@ public final class BalancerServer implements AutoCloseable {
                 options.http().isInsecure()));
     WebServer web = WebServer.start(options.http(), routes, gate, network, registry);
     closers.push(web::close);
-    EtcdOptions etcd = options.etcd();
-    if (etcd != null) {
+    for (EtcdOptions etcd : options.etcd()) {
       EtcdServices services =
           new EtcdServices(
               router,
@@ -193,6 +199,16 @@ public final class BalancerServer implements AutoCloseable {
     ClusterAccess access = new ClusterAccess(meta.get());
     closers.push(access::close);
     return access;
+  }
+
+  private static @Nullable JwtVerifier jwt(@Nullable JwtOptions options, Deque<Runnable> closers)
+      throws IOException {
+    if (options == null) {
+      return null;
+    }
+    JwtKeys keys = JwtKeys.follow(options.keys());
+    closers.push(keys::close);
+    return new JwtVerifier(options, keys, InstantSource.system());
   }
 
   private static ClusterMonitor monitor(GrpcClusterAdmin admin) {

@@ -85,6 +85,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
     if (etcd != null) {
       endpoints.add(etcd);
     }
+    balancer.namespaces().forEach(namespace -> endpoints.add(namespace.etcd()));
     Set<String> addresses = addresses(endpoints);
     addresses.addAll(balancer.hostNames());
     return addresses;

@@ -37,10 +37,7 @@ public final class Preflight {
   /** Checks the addresses of all processes. */
   public static void isProtected(ClusterConfig config) {
     Map<String, HostPort> all = addresses(config);
-    ClusterConfig.Endpoint etcd = config.balancer().etcd();
-    if (etcd != null) {
-      all.put("balancer etcd", etcd.listen());
-    }
+    config.etcdPorts().forEach((key, port) -> all.put(key, port.etcd().listen()));
     isProtected(config, all);
   }
 

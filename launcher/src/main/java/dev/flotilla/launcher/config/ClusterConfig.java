@@ -2,6 +2,7 @@ package dev.flotilla.launcher.config;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -111,25 +113,37 @@ public record ClusterConfig(
   }
 
   /**
+   * A port for etcd's clients with keys of its own.
+   *
+   * @param group name of a group of the kind {@code MVCC}
+   */
+  public record Namespace(String group, Endpoint etcd) {}
+
+  /**
    * @param etcd for etcd's clients, which use the {@link #etcdGroup}; null = none
+   * @param namespaces more such ports, for other groups
    * @param hostNames public names by which callers may address it; private ones always work
    * @param proxies IP addresses of reverse proxies that say for whom they call
    * @param access file with users and roles; null = they are in the cluster
+   * @param jwt whose JSON Web Tokens are accepted; null = nobody's
    * @param audit what the audit log has besides denials and administrative actions
    */
   public record Balancer(
       Endpoint http,
       @Nullable Endpoint etcd,
+      List<Namespace> namespaces,
       List<String> hostNames,
       List<String> proxies,
       @Nullable Path access,
+      @Nullable JwtOptions jwt,
       AuditTrail.Options audit) {
     public static Balancer of(Endpoint http) {
-      return new Balancer(http, null, List.of(), List.of(), null, AuditTrail.Options.DEFAULT);
+      return new Balancer(
+          http, null, List.of(), List.of(), List.of(), null, null, AuditTrail.Options.DEFAULT);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
-      return new Balancer(http, address, hostNames, proxies, access, audit);
+      return new Balancer(http, address, namespaces, hostNames, proxies, access, jwt, audit);
     }
 
     public HostPort listen() {
@@ -224,6 +238,17 @@ public record ClusterConfig(
     return groups(GroupKind.MVCC).stream().filter(group -> !group.isMeta()).findFirst();
   }
 
+  /** All ports for etcd's clients, by their keys in the cluster file. */
+  public Map<String, Namespace> etcdPorts() {
+    Map<String, Namespace> ports = new LinkedHashMap<>();
+    if (balancer.etcd != null) {
+      ports.put("balancer.etcd", new Namespace(etcdGroup().orElseThrow().name(), balancer.etcd));
+    }
+    balancer.namespaces.forEach(
+        each -> ports.put("balancer.namespaces." + each.group + ".etcd", each));
+    return ports;
+  }
+
   /** The nodes that host a replica of the group, ascending by id. */
   public List<Node> hostsOf(Group group) {
     return nodes.stream().filter(node -> groupsOf(node).contains(group)).toList();
@@ -295,6 +320,9 @@ public record ClusterConfig(
   public Set<String> hostNames() {
     Set<String> names = new HashSet<>(balancer.hostNames());
     names.add(balancer.advertise().host().toLowerCase(Locale.ROOT));
+    etcdPorts()
+        .values()
+        .forEach(port -> names.add(port.etcd.advertise().host().toLowerCase(Locale.ROOT)));
     nodes.forEach(node -> names.add(node.http().advertise().host().toLowerCase(Locale.ROOT)));
     return names;
   }

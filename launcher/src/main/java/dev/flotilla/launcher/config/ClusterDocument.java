@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.config.ClusterConfig.Endpoint;
 import dev.flotilla.launcher.config.ClusterConfig.Group;
+import dev.flotilla.launcher.config.ClusterConfig.Namespace;
 import dev.flotilla.launcher.config.ClusterConfig.Node;
 import dev.flotilla.launcher.config.Tuning.Limits;
 import dev.flotilla.launcher.config.Tuning.Reads;
@@ -14,11 +15,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -78,9 +81,11 @@ public record ClusterDocument(
   public record Balancer(
       @Setting("127.0.0.1:8080") Endpoint http,
       @Nullable Endpoint etcd,
+      @Nullable List<Namespace> namespaces,
       @Nullable List<String> hostNames,
       @Nullable List<String> proxies,
       @Nullable String access,
+      @Nullable JwtSection jwt,
       AuditTrail.@Nullable Operations audit,
       @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean auditRequired) {
 
@@ -88,9 +93,11 @@ public record ClusterDocument(
       return new Balancer(
           config.http(),
           config.etcd(),
+          config.namespaces().isEmpty() ? null : config.namespaces(),
           config.hostNames().isEmpty() ? null : config.hostNames(),
           config.proxies().isEmpty() ? null : config.proxies(),
           config.access() == null ? null : config.access().toString(),
+          config.jwt() == null ? null : JwtSection.of(config.jwt()),
           config.audit().operations() == AuditTrail.Operations.NONE
               ? null
               : config.audit().operations(),
@@ -100,12 +107,14 @@ public record ClusterDocument(
     ClusterConfig.Balancer toConfig(Path base, KeyPlaces places) {
       return new ClusterConfig.Balancer(
           reachable(http, "balancer.http", places),
-          etcd == null ? null : reachable(etcd, "balancer.etcd", places),
+          etcd,
+          namespaces == null ? List.of() : namespaces,
           hostNames == null
               ? List.of()
               : hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList(),
           proxies == null ? List.of() : proxies,
           access == null ? null : base.resolve(access).normalize(),
+          jwt == null ? null : jwt.toOptions(base, places),
           new AuditTrail.Options(
               audit == null ? AuditTrail.Operations.NONE : audit, auditRequired));
     }
@@ -211,11 +220,31 @@ public record ClusterDocument(
             balancer.toConfig(base, places),
             new ClusterConfig.Security(admin, insecure, tls == null ? null : tls.toConfig(base)),
             new Tuning(timings, limits, reads));
+    checkEtcdPorts(config, places);
+    rejectSharedAddresses(config, places);
+    return config;
+  }
+
+  private static void checkEtcdPorts(ClusterConfig config, KeyPlaces places) {
     if (config.balancer().etcd() != null && config.etcdGroup().isEmpty()) {
       throw places.error("balancer.etcd", "there is no group of the kind mvcc to serve");
     }
-    rejectSharedAddresses(config, places);
-    return config;
+    Set<String> named = new HashSet<>();
+    for (Namespace namespace : config.balancer().namespaces()) {
+      String name = namespace.group();
+      String path = "balancer.namespaces." + name + ".group";
+      if (config
+          .group(name)
+          .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
+          .isEmpty()) {
+        throw places.error(
+            path, "expected a group of the kind mvcc other than meta, found " + name);
+      }
+      if (!named.add(name)) {
+        throw places.error(path, name + " is named twice");
+      }
+    }
+    config.etcdPorts().forEach((path, port) -> reachable(port.etcd(), path, places));
   }
 
   /**
@@ -327,10 +356,7 @@ public record ClusterDocument(
       sockets.put("nodes." + node.name() + ".http", node.http().advertise());
     }
     sockets.put("balancer.http", config.balancer().advertise());
-    Endpoint etcd = config.balancer().etcd();
-    if (etcd != null) {
-      sockets.put("balancer.etcd", etcd.advertise());
-    }
+    config.etcdPorts().forEach((path, port) -> sockets.put(path, port.etcd().advertise()));
     Map<HostPort, String> owners = new LinkedHashMap<>();
     sockets.forEach((path, address) -> {
       String other = owners.putIfAbsent(address, path);

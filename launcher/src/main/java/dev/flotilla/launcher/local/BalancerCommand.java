@@ -66,14 +66,18 @@ public final class BalancerCommand implements Callable<Integer> {
     Preflight.portsAreFree(
         Map.of("balancer http", listen),
         "Stop that program, or choose another address with --set balancer.http=HOST:PORT.");
-    ClusterConfig.Endpoint etcd = cluster.balancer().etcd();
-    if (etcd != null) {
-      Preflight.isProtected(cluster, Map.of("balancer etcd", etcd.listen()));
-      Preflight.portsAreFree(
-          Map.of("balancer etcd", etcd.listen()),
-          "Choose another address with --set balancer.etcd=HOST:PORT, or none with --set"
-              + " balancer.etcd=");
-    }
+    cluster
+        .etcdPorts()
+        .forEach((key, port) -> {
+          Map<String, HostPort> address = Map.of(key, port.etcd().listen());
+          Preflight.isProtected(cluster, address);
+          Preflight.portsAreFree(
+              address,
+              "Choose another address with --set "
+                  + key
+                  + "=HOST:PORT"
+                  + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
+        });
     // Several balancers may log to one directory, so any but the one in the cluster file has its
     // port in the log's name.
     boolean usual = listen.equals(clusterOption.config(Overrides.none()).balancer().listen());

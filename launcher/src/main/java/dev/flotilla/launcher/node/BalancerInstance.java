@@ -17,6 +17,7 @@ import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +83,7 @@ public final class BalancerInstance implements AutoCloseable {
             config.tuning().timings().requestTimeout()),
         RouterOptions.defaults(),
         access,
+        config.balancer().jwt(),
         config.balancer().audit(),
         LogFiles::writeAudit,
         operator.localNodes(),
@@ -104,15 +106,14 @@ public final class BalancerInstance implements AutoCloseable {
         credentials);
   }
 
-  private static @Nullable EtcdOptions etcd(
-      ClusterConfig config, @Nullable Credentials credentials) {
-    ClusterConfig.Endpoint etcd = config.balancer().etcd();
-    return etcd == null
-        ? null
-        : new EtcdOptions(
-            http(config, etcd.listen(), credentials),
-            config.etcdGroup().orElseThrow().id(),
-            config.scheme() + etcd.advertise());
+  private static List<EtcdOptions> etcd(ClusterConfig config, @Nullable Credentials credentials) {
+    return config.etcdPorts().values().stream()
+        .map(port ->
+            new EtcdOptions(
+                http(config, port.etcd().listen(), credentials),
+                config.groupNamed(port.group()).id(),
+                config.scheme() + port.etcd().advertise()))
+        .toList();
   }
 
   @Override

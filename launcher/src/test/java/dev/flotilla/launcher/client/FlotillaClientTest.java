@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.AddResult;
 import dev.flotilla.client.Change;
+import dev.flotilla.client.Counter;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.KeyPage;
 import dev.flotilla.client.NotAppliedException;
@@ -93,6 +94,20 @@ class FlotillaClientTest {
 
   private static String balancer() {
     return "http://" + config.balancer().advertise();
+  }
+
+  @Test
+  void aCounterStaysWithinItsLimitUnderConcurrentCallers() {
+    Counter seats = client.counter("counter/seats").ttl(Duration.ofHours(1));
+    assertThat(seats.get()).isZero();
+    assertThat(seats.decrementDownTo(0)).isFalse();
+    assertThat(IntStream.range(0, 20).parallel().filter(_ -> seats.incrementUpTo(7)).count())
+        .isEqualTo(7);
+    assertThat(seats.decrementDownTo(0)).isTrue();
+    assertThat(seats.add(4)).isEqualTo(10).isEqualTo(seats.get());
+    assertThat(client.get("counter/seats").orElseThrow().timeToLive()).isPresent();
+    client.put("counter/seats", "many");
+    assertThatThrownBy(seats::get).isInstanceOf(NotAppliedException.class);
   }
 
   @Test

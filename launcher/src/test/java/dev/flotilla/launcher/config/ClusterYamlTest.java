@@ -337,6 +337,32 @@ class ClusterYamlTest {
   }
 
   @Test
+  void aNamespaceIsAnOrderedGroupButNeverTheControlPlane() {
+    String text =
+        SMALL.replace("nodes:\n", "  - {name: jobs, id: 9, kind: mvcc, nodes: [n2]}\nnodes:\n")
+            + "balancer: {namespaces: [{group: jobs, etcd: \"10.0.0.9:2381\"}]}\n";
+    assertThat(read(ClusterYaml.write(read(text)))).isEqualTo(read(text));
+    for (String group : List.of("meta", "g1", "nothing")) {
+      refused(
+          text.replace("group: jobs", "group: " + group),
+          "c.yaml:9: balancer.namespaces.%s.group: expected a group of the kind mvcc other than meta, found %<s"
+              .formatted(group));
+    }
+  }
+
+  @Test
+  void keysForJwtsComeFromAFileOrByHttps() {
+    String text = SMALL + "balancer: {jwt: {issuer: login, audience: db, keys: \"KEYS\"}}\n";
+    for (String keys : List.of("keys.json", "https://login/keys")) {
+      ClusterConfig config = read(text.replace("KEYS", keys));
+      assertThat(read(ClusterYaml.write(config))).isEqualTo(config);
+    }
+    refused(
+        text.replace("KEYS", "http://login/keys"),
+        "c.yaml:8: balancer.jwt.keys: expected a file or an https:// URL, found \"http://login/keys\"");
+  }
+
+  @Test
   void aCommandMayBeAsLargeAsItsGroupsStateMachineAllows() {
     assertThat(Tuning.DEFAULT.maxCommandBytes(GroupKind.KV))
         .isEqualTo(ReplicaSpec.DEFAULT_MAX_COMMAND_BYTES);

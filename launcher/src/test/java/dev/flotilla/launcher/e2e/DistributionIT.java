@@ -2,13 +2,17 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.terminal.Json;
 import java.io.IOException;
+import java.lang.module.ModuleDescriptor.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** What a server's class path holds, and that the programs of a checkout start without it. */
 class DistributionIT {
@@ -46,6 +50,7 @@ class DistributionIT {
           "logback-",
           "micrometer-",
           "netty-",
+          "nimbus-jose-jwt",
           "perfmark-api",
           "picocli",
           "prometheus-metrics-",
@@ -58,6 +63,56 @@ class DistributionIT {
           "slf4j-api",
           "snakeyaml",
           "spring-");
+
+  /**
+   * The oldest versions to ship of the libraries that read bytes from the network, as of December
+   * 2026. Raise one when an advisory names it.
+   */
+  private static final Map<String, String> MIN_VERSIONS =
+      Map.of(
+          "io.netty",
+          "4.2.21",
+          "io.grpc",
+          "1.85.1",
+          "com.google.protobuf",
+          "4.35.1",
+          "org.springframework.boot",
+          "4.2.0",
+          "org.bouncycastle",
+          "1.87",
+          "com.nimbusds",
+          "10.10");
+
+  private static JsonNode billOfMaterials() {
+    return Json.MAPPER.readTree(Path.of("target/flotilla/sbom.cdx.json")).path("components");
+  }
+
+  @Test
+  void theBillOfMaterialsNamesEveryLibrary() throws IOException {
+    List<String> named =
+        billOfMaterials()
+            .valueStream()
+            .map(each -> each.path("name").asString() + "-" + each.path("version").asString())
+            .toList();
+    try (Stream<Path> files = Files.list(Path.of("target/flotilla/lib"))) {
+      assertThat(files.map(file -> file.getFileName().toString()))
+          .filteredOn(jar -> named.stream().noneMatch(jar::startsWith))
+          .singleElement()
+          .asString()
+          .startsWith("flotilla-launcher");
+    }
+  }
+
+  @Test
+  void noLibraryIsOlderThanTheListAllows() {
+    MIN_VERSIONS.forEach((group, min) ->
+        assertThat(billOfMaterials().valueStream())
+            .filteredOn(each -> each.path("group").asString().equals(group))
+            .extracting(each -> Version.parse(each.path("version").asString()))
+            .as("%s, by the list of December 2026", group)
+            .isNotEmpty()
+            .allSatisfy(version -> assertThat(version).isGreaterThanOrEqualTo(Version.parse(min))));
+  }
 
   @Test
   void holdsWhatServersNeedAndEachLibraryOnce() throws IOException {

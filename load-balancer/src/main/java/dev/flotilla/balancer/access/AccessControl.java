@@ -13,6 +13,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Knows the current rules, and whose a caller's credentials are. Thread-safe. */
 public final class AccessControl {
@@ -21,6 +22,7 @@ public final class AccessControl {
   private static final int MAX_WAITING_PASSWORDS = 64;
 
   private final AccessSource source;
+  private final @Nullable JwtVerifier jwt;
   private final SecureRandom random = new SecureRandom();
   private final Sessions sessions = new Sessions(random, System::currentTimeMillis);
 
@@ -35,7 +37,15 @@ public final class AccessControl {
           Thread.ofPlatform().name("passwords").daemon().factory());
 
   public AccessControl(AccessSource source) {
+    this(source, null);
+  }
+
+  /**
+   * @param jwt null = no JSON Web Tokens are accepted
+   */
+  public AccessControl(AccessSource source, @Nullable JwtVerifier jwt) {
     this.source = source;
+    this.jwt = jwt;
   }
 
   public AccessRules rules() {
@@ -94,7 +104,9 @@ public final class AccessControl {
   private Optional<Principal> identifyToken(AccessRules rules, String token) {
     return token.startsWith(Sessions.PREFIX)
         ? sessions.identify(rules, token)
-        : rules.identify(token);
+        : rules
+            .identify(token)
+            .or(() -> jwt == null || !token.contains(".") ? Optional.empty() : jwt.identify(token));
   }
 
   private Optional<Principal> identifyBasic(AccessRules rules, String encoded) {

@@ -42,7 +42,15 @@ public final class Caller {
         && !principal.roles().contains(AccessRules.ROOT);
   }
 
+  /** Whether the caller has logged in with something that is no longer valid. */
+  public boolean hasExpired() {
+    return principal != null && !principal.isValid();
+  }
+
   Permissions permissions(AccessRules rules) {
+    if (hasExpired()) {
+      return Permissions.NONE;
+    }
     Resolved known = resolved;
     if (known.rules != rules) {
       known =

@@ -61,6 +61,7 @@ final class RequestCallers {
     // A page for everybody also takes a token that has ended, or nobody could log in again.
     String credentials = rules.isOpen() || needed == Level.ANYONE ? null : credentials(headers);
     if (rules != lastRules
+        || last.hasExpired()
         || !Objects.equals(forwarded, lastForwarded)
         || !Objects.equals(credentials, lastCredentials)) {
       Caller next = connect(rules, forwarded, credentials);
@@ -105,7 +106,7 @@ final class RequestCallers {
         .identify(rules, credentials)
         .orElseThrow(() -> {
           gate.audit().logInRefused(connection, "nobody has this token");
-          return HttpProblem.unauthenticated("nobody has this token");
+          return HttpProblem.unauthenticated("nobody has this token, or it has expired");
         });
   }
 

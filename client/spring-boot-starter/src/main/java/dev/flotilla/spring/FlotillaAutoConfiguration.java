@@ -1,0 +1,81 @@
+package dev.flotilla.spring;
+
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaClientBuilder;
+import java.util.List;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.io.ResourceLoader;
+import org.springframework.core.serializer.DefaultDeserializer;
+import org.springframework.core.serializer.DefaultSerializer;
+import org.springframework.core.serializer.support.SerializationDelegate;
+
+/**
+ * Defines each bean that the application does not define itself. Metrics need none: the client
+ * reports to Micrometer's global registry, which Spring Boot publishes.
+ */
+@AutoConfiguration(
+    beforeName = "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration")
+@EnableConfigurationProperties(FlotillaProperties.class)
+public final class FlotillaAutoConfiguration {
+  @Bean
+  @ConditionalOnMissingBean
+  FlotillaClient flotillaClient(FlotillaProperties properties) {
+    FlotillaClientBuilder builder =
+        FlotillaClient.builder(properties.addresses().toArray(String[]::new))
+            .timeout(properties.timeout())
+            .connectTimeout(properties.connectTimeout());
+    if (properties.clusterId() != null) {
+      builder.clusterId(properties.clusterId());
+    }
+    FlotillaProperties.Certificates tls = properties.tls();
+    if (tls != null) {
+      builder.tls(tls.ca(), tls.certificate(), tls.key());
+    }
+    return builder.connect();
+  }
+
+  /** For applications with {@code @EnableCaching} that have chosen no other cache. */
+  @Bean
+  @ConditionalOnBean(CacheAspectSupport.class)
+  @ConditionalOnMissingBean(CacheManager.class)
+  @ConditionalOnProperty(
+      name = "spring.cache.type",
+      havingValue = "flotilla",
+      matchIfMissing = true)
+  FlotillaCacheManager cacheManager(
+      FlotillaClient client, FlotillaProperties properties, ResourceLoader classes) {
+    return new FlotillaCacheManager(
+        client,
+        properties.cacheTtl(),
+        new SerializationDelegate(
+            new DefaultSerializer(), new DefaultDeserializer(classes.getClassLoader())));
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(HealthIndicator.class)
+  @ConditionalOnProperty(name = "management.health.flotilla.enabled", matchIfMissing = true)
+  static final class WithHealth {
+    @Bean
+    @ConditionalOnMissingBean(name = "flotillaHealthIndicator")
+    HealthIndicator flotillaHealthIndicator(FlotillaClient client, FlotillaProperties properties) {
+      FlotillaClient probe = client.withTimeout(properties.healthTimeout());
+      return () -> {
+        List<String> groups = probe.unavailableGroups();
+        return groups.isEmpty()
+            ? Health.up().build()
+            : Health.down().withDetail("unavailableGroups", groups).build();
+      };
+    }
+  }
+}

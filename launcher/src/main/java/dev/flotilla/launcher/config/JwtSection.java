@@ -1,0 +1,41 @@
+package dev.flotilla.launcher.config;
+
+import dev.flotilla.balancer.access.JwtOptions;
+import java.net.URI;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code balancer.jwt} of the cluster file.
+ *
+ * @param keys a path, or an HTTPS URL
+ * @param rolesClaim null = {@code roles}
+ */
+public record JwtSection(String issuer, String audience, String keys, @Nullable String rolesClaim) {
+  static JwtSection of(JwtOptions options) {
+    URI keys = options.keys();
+    String written = "file".equals(keys.getScheme()) ? Path.of(keys).toString() : keys.toString();
+    return new JwtSection(options.issuer(), options.audience(), written, options.rolesClaim());
+  }
+
+  JwtOptions toOptions(Path base, KeyPlaces places) {
+    return new JwtOptions(
+        issuer, audience, source(base, places), rolesClaim == null ? "roles" : rolesClaim);
+  }
+
+  /** Not plain HTTP: anybody on the network could then answer with keys of their own. */
+  private URI source(Path base, KeyPlaces places) {
+    ConfigException invalid =
+        places.error(
+            "balancer.jwt.keys", "expected a file or an https:// URL, found \"" + keys + "\"");
+    boolean isUrl = keys.contains("://");
+    if (isUrl && !keys.startsWith("https://")) {
+      throw invalid;
+    }
+    try {
+      return isUrl ? URI.create(keys) : base.resolve(keys).normalize().toUri();
+    } catch (IllegalArgumentException e) {
+      throw invalid;
+    }
+  }
+}

@@ -1,0 +1,167 @@
+package dev.flotilla.balancer.access;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.protobuf.ByteString;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKMatcher;
+import com.nimbusds.jose.jwk.JWKSelector;
+import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import dev.flotilla.net.WarningLimit;
+import java.text.ParseException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Checks JSON Web Tokens (RFC 7519) by the rules of RFC 8725. Thread-safe. */
+public final class JwtVerifier {
+  private static final Logger LOG = LoggerFactory.getLogger(JwtVerifier.class);
+
+  /** Keeps the issuer's subjects apart from the cluster's own users. */
+  private static final String USER_PREFIX = "jwt:";
+
+  /** A group at the issuer may have such a name by chance. */
+  private static final Set<String> BUILT_IN_ROLES =
+      Set.of(AccessRules.ROOT, AccessRules.EVERY_KEY, AccessRules.MONITOR);
+
+  /** How far the issuer's clock may be ahead. */
+  private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
+
+  private static final int MAX_TOKEN_CHARS = 16 << 10;
+  private static final int MAX_CACHED_CHARS = 4 << 20;
+
+  private final JwtOptions options;
+  private final JwtKeys keys;
+  private final InstantSource clock;
+  private final WarningLimit warnings;
+
+  /** Checking a signature costs several times as much as a request. */
+  private final Cache<String, Principal> verified =
+      Caffeine.newBuilder()
+          .maximumWeight(MAX_CACHED_CHARS)
+          .<String, Principal>weigher((token, _) -> token.length())
+          .build();
+
+  public JwtVerifier(JwtOptions options, JwtKeys keys, InstantSource clock) {
+    this.options = options;
+    this.keys = keys;
+    this.clock = clock;
+    this.warnings = new WarningLimit(() -> Duration.ofMillis(clock.millis()).toNanos());
+  }
+
+  /** Whose token this is, until it expires or its key is withdrawn; empty when it is not valid. */
+  Optional<Principal> identify(String token) {
+    Principal known = verified.getIfPresent(token);
+    if (known != null && known.isValid()) {
+      return Optional.of(known);
+    }
+    try {
+      Principal principal = verify(token);
+      verified.put(token, principal);
+      return Optional.of(principal);
+    } catch (Invalid e) {
+      if (warnings.isDue()) {
+        LOG.warn("event=jwt-refused {}", e.getMessage());
+      }
+      return Optional.empty();
+    }
+  }
+
+  private Principal verify(String token) throws Invalid {
+    require(token.length() <= MAX_TOKEN_CHARS, "the token is too long");
+    try {
+      SignedJWT jwt = SignedJWT.parse(token);
+      return principal(signingKey(jwt), jwt.getJWTClaimsSet());
+    } catch (ParseException | JOSEException | RuntimeException e) {
+      throw new Invalid("the token is not a signed JWT"); // the library's message may quote it
+    }
+  }
+
+  private JWK signingKey(SignedJWT jwt) throws JOSEException, Invalid {
+    // With a symmetric algorithm, anybody could sign with the public key.
+    JWSAlgorithm algorithm = jwt.getHeader().getAlgorithm();
+    require(
+        JWSAlgorithm.Family.RSA.contains(algorithm) || JWSAlgorithm.Family.EC.contains(algorithm),
+        "expected a signature by RSA or ECDSA");
+    for (JWK key :
+        new JWKSelector(JWKMatcher.forJWSHeader(jwt.getHeader())).select(keys.current())) {
+      if ((key instanceof RSAKey rsa && jwt.verify(new RSASSAVerifier(rsa)))
+          || (key instanceof ECKey ec && jwt.verify(new ECDSAVerifier(ec)))) {
+        return key;
+      }
+    }
+    throw new Invalid("none of the issuer's keys has signed the token");
+  }
+
+  private Principal principal(JWK key, JWTClaimsSet claims) throws Invalid {
+    require(options.issuer().equals(claims.getIssuer()), "expected iss " + options.issuer());
+    require(
+        claims.getAudience().contains(options.audience()), "expected aud " + options.audience());
+    String subject = claims.getSubject();
+    require(
+        subject != null && subject.matches("\\P{Cntrl}{1,255}"),
+        "expected sub with 1 to 255 characters");
+    require(claims.getExpirationTime() != null, "expected exp");
+    Instant end = claims.getExpirationTime().toInstant();
+    Instant now = clock.instant();
+    require(now.isBefore(end), "the token has expired");
+    require(
+        claims.getNotBeforeTime() == null
+            || claims.getNotBeforeTime().toInstant().isBefore(now.plus(CLOCK_SKEW)),
+        "the token is not valid yet");
+    Set<String> roles = roles(claim(claims.getClaims(), options.rolesClaim()));
+    require(!roles.isEmpty(), "expected a role in the claim " + options.rolesClaim());
+    return new Principal(
+        USER_PREFIX + subject,
+        roles,
+        ByteString.EMPTY,
+        () -> clock.instant().isBefore(end) && keys.current().getKeys().contains(key));
+  }
+
+  /** The whole name counts first: some issuers name their claims by URLs, which have dots. */
+  private static @Nullable Object claim(Map<?, ?> claims, String name) {
+    int dot = name.indexOf('.');
+    return !claims.containsKey(name)
+            && dot > 0
+            && claims.get(name.substring(0, dot)) instanceof Map<?, ?> nested
+        ? claim(nested, name.substring(dot + 1))
+        : claims.get(name);
+  }
+
+  private static Set<String> roles(@Nullable Object claim) {
+    List<?> names =
+        claim instanceof List<?> list ? list : claim == null ? List.of() : List.of(claim);
+    return names.stream()
+        .filter(String.class::isInstance)
+        .map(String.class::cast)
+        .filter(name -> !BUILT_IN_ROLES.contains(name))
+        .collect(Collectors.toSet());
+  }
+
+  private static void require(boolean holds, String problem) throws Invalid {
+    if (!holds) {
+      throw new Invalid(problem);
+    }
+  }
+
+  private static final class Invalid extends Exception {
+    Invalid(String problem) {
+      super(problem, null, false, false);
+    }
+  }
+}

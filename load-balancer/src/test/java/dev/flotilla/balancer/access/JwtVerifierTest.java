@@ -1,0 +1,196 @@
+package dev.flotilla.balancer.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
+import com.nimbusds.jwt.SignedJWT;
+import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.testing.Fuzzer;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class JwtVerifierTest {
+  private static final String ISSUER = "https://login.example.com";
+
+  @TempDir private Path folder;
+  private Instant now = Instant.parse("2026-12-01T00:00:00Z");
+  private Path file;
+  private ECKey key;
+  private JwtKeys keys;
+  private JwtVerifier verifier;
+
+  @BeforeEach
+  void publishAKey() throws Exception {
+    key = new ECKeyGenerator(Curve.P_256).generate();
+    file = Files.writeString(folder.resolve("keys.json"), new JWKSet(key).toString());
+    keys = JwtKeys.follow(file.toUri());
+    verifier = verifier("roles");
+  }
+
+  @AfterEach
+  void close() {
+    keys.close();
+  }
+
+  private JwtVerifier verifier(String rolesClaim) {
+    return new JwtVerifier(new JwtOptions(ISSUER, "db", file.toUri(), rolesClaim), keys, () -> now);
+  }
+
+  private void publish(String text) throws IOException {
+    Files.writeString(file, text);
+    keys.refresh();
+  }
+
+  private JWTClaimsSet.Builder claims() {
+    return new JWTClaimsSet.Builder()
+        .issuer(ISSUER)
+        .audience("db")
+        .subject("admin")
+        .expirationTime(Date.from(now.plusSeconds(600)))
+        .claim("roles", List.of("reader"));
+  }
+
+  private String signed(JWTClaimsSet.Builder claims) throws JOSEException {
+    return signed(claims, new JWSHeader(JWSAlgorithm.ES256), new ECDSASigner(key));
+  }
+
+  private static String signed(JWTClaimsSet.Builder claims, JWSHeader header, JWSSigner signer)
+      throws JOSEException {
+    SignedJWT jwt = new SignedJWT(header, claims.build());
+    jwt.sign(signer);
+    return jwt.serialize();
+  }
+
+  @Test
+  void aTokenHasItsRolesUntilItExpiresAlsoInAnOpenWatch() throws Exception {
+    AccessControl access = new AccessControl(new TestAccess(), verifier);
+    SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    Gate gate =
+        new Gate(
+            new NoGroups(),
+            GateLimits.defaults(),
+            access,
+            new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, meters),
+            meters);
+    String bearer = "Bearer " + signed(claims());
+    Principal principal = access.identify(access.rules(), bearer).orElseThrow();
+    KeyInterval watched = KeyInterval.ofPrefix(ByteString.copyFromUtf8("app/"));
+    try (Pass watch = gate.enterToWait(gate.connect("10.0.0.1", principal))) {
+      assertThat(watch.mayRead(watched)).isTrue();
+      assertThat(watch.mayWrite(watched)).as("a right of the cluster's user admin").isFalse();
+      now = now.plusSeconds(600);
+      assertThat(watch.mayRead(watched)).isFalse();
+    }
+    assertThat(access.identify(access.rules(), bearer)).isEmpty();
+  }
+
+  @Test
+  void wrongClaimsAreRefused() throws Exception {
+    for (JWTClaimsSet.Builder wrong :
+        List.of(
+            claims().issuer("https://other.example.com"),
+            claims().issuer(null),
+            claims().audience("mail"),
+            claims().claim("aud", null),
+            claims().subject(null),
+            claims().subject("a\nb"),
+            claims().expirationTime(null),
+            claims().expirationTime(Date.from(now)),
+            claims().notBeforeTime(Date.from(now.plusSeconds(120))),
+            claims().claim("roles", null),
+            claims().claim("roles", List.of(7, AccessRules.ROOT, AccessRules.EVERY_KEY)),
+            claims().claim("padding", "x".repeat(20_000)))) {
+      assertThat(verifier.identify(signed(wrong))).as("%s", wrong.build()).isEmpty();
+    }
+  }
+
+  @Test
+  void onlyTheIssuersPrivateKeySigns() throws Exception {
+    ECKey own = new ECKeyGenerator(Curve.P_256).generate();
+    JWSHeader withOwnKey = new JWSHeader.Builder(JWSAlgorithm.ES256).jwk(own.toPublicJWK()).build();
+    assertThat(
+            List.of(
+                new PlainJWT(claims().build()).serialize(),
+                signed(claims(), withOwnKey, new ECDSASigner(own)),
+                signed(
+                    claims(),
+                    new JWSHeader(JWSAlgorithm.HS256),
+                    new MACSigner(key.toPublicKey().getEncoded())),
+                signed(claims()).replaceFirst("[^.]+$", "A".repeat(86))))
+        .allSatisfy(forged -> assertThat(verifier.identify(forged)).isEmpty());
+  }
+
+  @Test
+  void keysRotateAndSurviveABrokenFile() throws Exception {
+    RSAKey next = new RSAKeyGenerator(2_048).generate();
+    String older = signed(claims());
+    String newer = signed(claims(), new JWSHeader(JWSAlgorithm.RS256), new RSASSASigner(next));
+    Principal open = verifier.identify(older).orElseThrow();
+    assertThat(verifier.identify(newer)).isEmpty();
+
+    publish(new JWKSet(List.<JWK>of(key, next)).toString());
+    publish("{");
+    assertThat(verifier.identify(newer)).isPresent();
+    assertThat(open.isValid()).isTrue();
+    assertThatThrownBy(() -> JwtKeys.follow(file.toUri()))
+        .hasMessageContaining("expected a JWK set");
+
+    publish(new JWKSet(next).toString());
+    assertThat(open.isValid()).isFalse();
+    assertThat(verifier.identify(older)).isEmpty();
+  }
+
+  @Test
+  void rolesMayBeNestedOrNamedByAUrl() throws Exception {
+    String token =
+        signed(claims().claim("realm", Map.of("roles", List.of("a"))).claim(ISSUER + "/role", "b"));
+    assertThat(verifier("realm.roles").identify(token).orElseThrow().roles()).containsExactly("a");
+    assertThat(verifier(ISSUER + "/role").identify(token).orElseThrow().roles())
+        .containsExactly("b");
+  }
+
+  @Test
+  void noHeaderMakesAnUnsignedTokenValid() {
+    Fuzzer.of("JWT headers")
+        .examples(
+            "{\"alg\":\"ES256\",\"kid\":\"1\",\"crit\":[\"b64\"],\"b64\":false}",
+            "{\"a\":" + "[".repeat(10_000))
+        .run(header ->
+            assertThat(
+                    verifier.identify(Base64.getUrlEncoder().encodeToString(header) + ".e30.AAAA"))
+                .isEmpty());
+  }
+}
