@@ -97,7 +97,7 @@ public abstract sealed class Request<T>
    * }
    */
   public static Put put(byte[] key, byte[] value) {
-    return new Put(key, value, 0);
+    return new Put(key, value, 0, 0);
   }
 
   /**
@@ -297,9 +297,11 @@ public abstract sealed class Request<T>
     private final byte[] key;
     private final byte[] value;
     private final long ttlMillis;
+    private final long restoredRevision;
 
-    private Put(byte[] key, byte[] value, long ttlMillis) {
-      super(new KvRequest.Put(key, value, Precondition.NONE, ttlMillis), Request::written);
+    private Put(byte[] key, byte[] value, long ttlMillis, long restoredRevision) {
+      super(new KvRequest.Put(key, value, Precondition.NONE, ttlMillis, restoredRevision), Request::written);
+      this.restoredRevision = restoredRevision;
       this.key = key;
       this.value = value;
       this.ttlMillis = ttlMillis;
@@ -313,7 +315,19 @@ public abstract sealed class Request<T>
      * }
      */
     public Put ttl(Duration timeToLive) {
-      return new Put(key, value, millis(timeToLive));
+      return new Put(key, value, millis(timeToLive), restoredRevision);
+    }
+
+    /**
+     * For imports: gives the key the revision that it had elsewhere, unless it has that or a larger
+     * one here. Later writes get larger ones.
+     *
+     * {@snippet :
+     * client.execute(Request.put("greeting", "hello").restoreRevision(4711));
+     * }
+     */
+    public Put restoreRevision(long revision) {
+      return new Put(key, value, ttlMillis, revision);
     }
 
     /**
@@ -354,7 +368,7 @@ public abstract sealed class Request<T>
 
     private Conditional<WriteResult> conditional(Precondition condition) {
       return new Conditional<>(
-          new KvRequest.Put(key, value, condition, ttlMillis), Request::written);
+          new KvRequest.Put(key, value, condition, ttlMillis, restoredRevision), Request::written);
     }
   }
 

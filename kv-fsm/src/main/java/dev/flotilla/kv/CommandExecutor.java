@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * are not stored in the session.
  */
 final class CommandExecutor {
+  /** Leaves a slot room to count on. */
+  private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
+
   private final KvState state;
   private final SessionTable sessions;
   private final KeyValues keySpace;
@@ -69,6 +72,9 @@ final class CommandExecutor {
   }
 
   private Reply put(Command command, Put put) {
+    if (put.getRestoredRevision() < 0 || put.getRestoredRevision() > MAX_RESTORED_REVISION) {
+      return new Reply.Invalid("the revision is out of range");
+    }
     if (!isTimeToLive(put.getTtlMillis())) {
       return new Reply.Invalid("the time to live is out of range");
     }
@@ -78,7 +84,7 @@ final class CommandExecutor {
         put.getCondition(),
         put.getValue().size(),
         (slot, key) ->
-            keySpace.put(slot, key, put.getValue(), put.getCondition(), put.getTtlMillis()));
+            keySpace.put(slot, key, put));
   }
 
   private Reply delete(Command command, Delete delete) {

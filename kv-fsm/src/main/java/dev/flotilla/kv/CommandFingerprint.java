@@ -30,6 +30,9 @@ final class CommandFingerprint {
         Put put = command.getPut();
         bytes(hash, put.getKey()).putLong(put.getTtlMillis());
         bytes(condition(hash, put.getCondition()), put.getValue());
+        if (put.getRestoredRevision() != 0) {
+ hash.putLong(put.getRestoredRevision());
+}
       }
       case DELETE -> {
         Delete delete = command.getDelete();

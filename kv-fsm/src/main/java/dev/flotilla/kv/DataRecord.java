@@ -33,16 +33,12 @@ record DataRecord(
         revision, createRevision, changeRevision, expiresAtMillis, bytes, reader.position());
   }
 
-  static byte[] encode(long revision, long createRevision, long expiresAtMillis, ByteString value) {
-    return encode(revision, createRevision, revision, expiresAtMillis, value);
-  }
-
   /** The same value with another expiry. */
   byte[] touched(long changeRevision, long expiresAtMillis) {
     return encode(revision, createRevision, changeRevision, expiresAtMillis, value());
   }
 
-  private static byte[] encode(
+  static byte[] encode(
       long revision,
       long createRevision,
       long changeRevision,

@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.proto.kv.v1.Put;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.proto.kv.v1.Add;
@@ -27,13 +28,13 @@ final class KeyValues {
     this.expiry = expiry;
   }
 
-  Reply.Done put(int slot, byte[] key, ByteString value, Condition condition, long ttlMillis) {
+  Reply.Done put(int slot, byte[] key, Put put) {
     DataRecord stored = stored(key);
     DataRecord current = live(stored);
-    if (!holds(condition, current)) {
+    if (!holds(put.getCondition(), current)) {
       return conditionFailed(current);
     }
-    long revision = write(slot, key, stored, current, value, expiresAt(ttlMillis));
+    long revision = write(slot, key, stored, current, put.getValue(), expiresAt(put.getTtlMillis()), put.getRestoredRevision());
     return new Reply.Done(Reply.Done.Code.OK, revision, current != null);
   }
 
@@ -56,7 +57,7 @@ final class KeyValues {
     }
     long expiresAtMillis =
         current == null ? expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
-    long revision = write(slot, key, stored, current, DecimalCounter.toBytes(sum), expiresAtMillis);
+    long revision = write(slot, key, stored, current, DecimalCounter.toBytes(sum), expiresAtMillis, 0);
     return new Reply.Done(Reply.Done.Code.ADDED, revision, current != null, sum);
   }
 
@@ -65,21 +66,26 @@ final class KeyValues {
     return ttlMillis == 0 ? 0 : state.clockMillis() + ttlMillis;
   }
 
-  /** Writes the value and returns the key's new revision. */
+  /**
+   * Writes the value and returns the key's new revision.
+   *
+   * @param restored the revision that an import asks for; 0 = none
+   */
   private long write(
       int slot,
       byte[] key,
       @Nullable DataRecord stored,
       @Nullable DataRecord current,
       ByteString value,
-      long expiresAtMillis) {
-    long revision = state.nextRevision(slot);
+      long expiresAtMillis, long restored) {
+    long change = state.nextRevision(slot, restored);
+    long revision = restored > (stored == null ? 0 : stored.revision()) ? restored : change;
     long createRevision = current == null ? revision : current.createRevision();
     unindex(key, stored);
     if (stored != null && current == null) {
       state.history().remove(key, stored.revision()); // it has expired and was not swept yet
     }
-    byte[] record = DataRecord.encode(revision, createRevision, expiresAtMillis, value);
+    byte[] record = DataRecord.encode(revision, createRevision, change, expiresAtMillis, value);
     state.replaceDatum(key, stored, record);
     state.history().put(key, revision, record);
     index(key, expiresAtMillis);

@@ -49,13 +49,18 @@ final class KvState extends ReplicatedState {
 
   /** Increments and returns the slot's revision. */
   long nextRevision(int slot) {
+    return nextRevision(slot, 0);
+  }
+
+  /** The same, but raises it to {@code min} at least. */
+  long nextRevision(int slot, long min) {
     byte[] key = KeyCodec.slot(slot);
     long current = slotRevisions[slot];
     if (current == NOT_LOADED) {
       byte[] record = get(key);
       current = record == null ? 0 : RecordFormat.slotRevision(record);
     }
-    long next = current + 1;
+    long next = Math.max(current + 1, min);
     replace(
         key, current == 0 ? null : RecordFormat.slotRecord(current), RecordFormat.slotRecord(next));
     slotRevisions[slot] = next;

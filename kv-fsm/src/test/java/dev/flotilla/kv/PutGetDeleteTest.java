@@ -17,6 +17,28 @@ import org.junit.jupiter.api.Test;
 class PutGetDeleteTest {
   private final KvReplica replica = KvReplica.owningAll();
 
+  private CommandResult restore(String key, long revision) {
+    var command = put(key, "v").toBuilder();
+    command.getPutBuilder().setRestoredRevision(revision);
+    return replica.apply(command.build());
+  }
+
+  @Test
+  void anImportKeepsRevisionsInAnyOrderAndLaterWritesGetLargerOnes() {
+    assertThat(restore("{slot}a", 70).getRevision()).isEqualTo(70);
+    assertThat(restore("{slot}b", 5).getRevision()).isEqualTo(5);
+    assertThat(replica.get("{slot}b").getRevision()).isEqualTo(5);
+    assertThat(replica.apply(put("{slot}b", "w")).getRevision()).isEqualTo(72);
+    assertThat(restore("{slot}b", 5).getRevision()).as("never back").isEqualTo(73);
+  }
+
+  @Test
+  void anImportCannotUseUpTheRevisions() {
+    restore("k", Long.MAX_VALUE);
+    restore("k", -1);
+    assertThat(replica.apply(put("k", "v")).getRevision()).isEqualTo(1);
+  }
+
   @Test
   void deletesAndTimeFreeRoom() {
     assertThat(replica.machine.freesRoom(delete("k").toByteArray())).isTrue();

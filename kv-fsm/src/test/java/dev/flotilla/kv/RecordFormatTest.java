@@ -36,7 +36,7 @@ class RecordFormatTest {
   @Test
   void records() {
     assertThat(hex(RecordFormat.slotRecord(300))).isEqualTo("02ac02");
-    assertThat(hex(DataRecord.encode(300, 1, 0, ByteString.copyFromUtf8("v"))))
+    assertThat(hex(DataRecord.encode(300, 1, 300, 0, ByteString.copyFromUtf8("v"))))
         .isEqualTo("02ac0201000076");
     Session session = new Session(5, 200);
     session.remember(3, stored(1, new Reply.Done(Reply.Done.Code.OK, 300, true)), 2, 10, 6);
@@ -115,7 +115,7 @@ class RecordFormatTest {
   /** H30: damage is not guessed at. */
   @Test
   void aRecordCutShortOrOfAnotherVersionIsRefused() {
-    byte[] record = DataRecord.encode(300, 1, 0, ByteString.EMPTY);
+    byte[] record = DataRecord.encode(300, 1, 300, 0, ByteString.EMPTY);
     for (int length = 0; length < record.length; length++) {
       byte[] cut = Arrays.copyOf(record, length);
       assertThatThrownBy(() -> DataRecord.parse(cut)).isInstanceOf(IllegalStateException.class);

@@ -48,6 +48,12 @@ final class ExportedKey {
    */
   static Optional<Request.Put> request(JsonNode line, long nowMillis) {
     Request.Put put = Request.put(bytes(line, "key"), bytes(line, "value"));
+    JsonNode revision = line.path("revision");
+    if (revision.isIntegralNumber()) {
+      put = put.restoreRevision(revision.longValue());
+    } else if (!revision.isMissingNode()) {
+      throw new IllegalArgumentException("revision is not a whole number");
+    }
     JsonNode expires = line.path("expires_at_millis");
     if (expires.isMissingNode()) {
       return Optional.of(put);

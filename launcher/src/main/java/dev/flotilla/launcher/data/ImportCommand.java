@@ -33,9 +33,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Writes the keys of flotilla export, or copies an etcd into this cluster.",
       "",
-      "An export: each key gets its value and the rest of its time; keys whose time is over are left"
-          + " out. A",
-      "revision is the cluster's own and cannot be kept. The same import may run again.",
+      "An export: each key gets its value, its revision and the rest of its time to live. Expired",
+      "keys are left out. The same import may run again; keys that exist then get newer revisions.",
       "",
       "With --etcd: first all keys of that etcd, and then every change, until Ctrl-C. So both can"
           + " run side",

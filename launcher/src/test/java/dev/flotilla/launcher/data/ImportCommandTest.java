@@ -208,6 +208,7 @@ class ImportCommandTest {
     sourceClient.execute(Request.put("sheet/bytes", bytes));
     sourceClient.execute(Request.put("sheet/short", "x").ttl(Duration.ofHours(1)));
     sourceClient.put("other", "x");
+    long revision = sourceClient.execute(Request.put("sheet/bytes", bytes)).revision();
     Path file = temp.resolve("export.jsonl");
     Files.writeString(file, exported("sheet/"));
     Files.writeString(
@@ -216,6 +217,7 @@ class ImportCommandTest {
     assertThat(imported(file)).startsWith("3 keys written, 1 expired");
     assertThat(targetClient.scan("sheet/").map(StoredKey::text))
         .containsExactlyInAnyOrder("sheet/text", "sheet/bytes", "sheet/short");
+    assertThat(targetClient.get("sheet/bytes").orElseThrow().revision()).isEqualTo(revision);
     assertThat(targetClient.get("sheet/bytes").orElseThrow().bytes()).isEqualTo(bytes);
     assertThat(targetClient.get("sheet/text").orElseThrow().text()).endsWith("another \u00fc");
     assertThat(targetClient.get("sheet/short").orElseThrow().timeToLive().orElseThrow())
