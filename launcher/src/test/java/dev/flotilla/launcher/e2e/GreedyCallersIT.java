@@ -36,8 +36,7 @@ class GreedyCallersIT {
   private static final String ALONE = "1 alone";
   private static final String BESIDE = "2 beside greedy callers";
 
-  /** Twice is the aim on a machine of one's own. Builds share theirs. */
-  private static final int MAX_SLOWDOWN = 10;
+  private static final int MAX_SLOWDOWN = 2;
 
   /** docs/deploy.md: memory for a node or a balancer. */
   private static final long PROCESS_MIB = 1_024;

@@ -83,7 +83,7 @@ final class BatchApi {
         try {
           KvAnswer answer = KvCalls.await(next.answer());
           maxReads = isLarge(answer) ? 1 : Math.min(MAX_RUNNING, 2 * maxReads);
-          result(json.raw(written == 0 ? "" : ","), next.operation(), whole(next, answer));
+          result(json.raw(written == 0 ? "" : ","), next.operation(), whole(batch, next, answer));
           json.moveTo(out);
         } finally {
           end(next);
@@ -111,12 +111,17 @@ final class BatchApi {
    * Large values are read one after the other, when their turn has come. If later ones could hold
    * memory while earlier ones wait for it, the batch would not go on.
    */
-  private static KvAnswer whole(Running running, KvAnswer answer) {
-    return answer instanceof KvAnswer.Found found
-            && !found.complete()
-            && running.operation() instanceof KvRequest.Get get
-        ? KvCalls.await(running.pass().readLarge(get, found, running.options()))
-        : answer;
+  private static KvAnswer whole(Pass batch, Running running, KvAnswer answer) throws IOException {
+    if (!(answer instanceof KvAnswer.Found found && !found.complete() && running.operation() instanceof KvRequest.Get get)) {
+      return answer;
+    }
+    try {
+      batch.awaitBulkTurn(found.valueBytes());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the server is closing", e);
+    }
+    return KvCalls.await(running.pass().readLarge(get, found, running.options()));
   }
 
   /** An operation counts as in flight until it is answered, also when nobody reads its result. */

@@ -43,6 +43,7 @@ public final class Gate {
   final KvService service;
   final ValueReader values;
   final MemoryBudget memory;
+  final BulkPacer pacer = new BulkPacer(System::nanoTime);
   private final GateLimits limits;
   private final AtomicInteger operations = new AtomicInteger();
   private final AtomicInteger waiting = new AtomicInteger();
@@ -192,6 +193,7 @@ public final class Gate {
 
   /** Admits one operation; null when too many are in flight. */
   public @Nullable Pass enter(Caller caller) {
+    pacer.countRequest();
     return enter(caller, limits.maxOperations());
   }
 

@@ -19,11 +19,14 @@ public final class Pass implements AutoCloseable {
   /** What arrives is in memory twice: as received, and as sent on. */
   static final int COPIES = 2;
 
+  private static final int UNPACED_BYTES = 1 << 20;
+
   private final Gate gate;
   private final Caller caller;
 
   private Counted counted;
   private long receivedBytes;
+  private long bulkBytes;
 
   // Guarded by this: a caller may hang up while its operation still waits for memory.
   private long reservedBytes;
@@ -154,6 +157,17 @@ public final class Pass implements AutoCloseable {
   public CompletableFuture<KvAnswer> readLarge(
       KvRequest.Get get, KvAnswer.Found seen, CallOptions options) {
     return gate.values.readLarge(get, seen, options, this::reserve);
+  }
+
+  /**
+   * Waits for the turn of a batch's next large value. The first MiB of a batch never waits.
+   * Call it on the pass of the batch, from its own thread.
+   */
+  public void awaitBulkTurn(int bytes) throws InterruptedException {
+    bulkBytes += bytes;
+    if (bulkBytes > UNPACED_BYTES) {
+      TimeUnit.NANOSECONDS.sleep(gate.pacer.delayNanos(caller.usage, bytes));
+    }
   }
 
   /** As {@link AuditTrail#admin}. */

@@ -14,6 +14,9 @@ final class Usage {
   /** Guarded by the {@link MemoryBudget}. */
   long memoryBytes;
 
+  /** When its next bulk read may begin. Guarded by the {@link BulkPacer}. */
+  long bulkUntilNanos;
+
   /** Open connections. Guarded by the {@link Gate}'s map. */
   int connections;
 
