@@ -9,7 +9,7 @@ urlopen(Request(f"{kv}/session/77de?ttl=30m", b"alice", method="PUT"))
 
 # With each request of the user: read the session and let it live for another 30 minutes.
 try:
-    print(urlopen(Request(f"{kv}/session/77de?touch=30m&return=value", method="POST")).read().decode())
+    print(urlopen(Request(f"{kv}/session/77de?touch=30m&include=value", method="POST")).read().decode())
 except HTTPError as error:
     print("please log in" if error.code == 404 else error)
 

@@ -99,7 +99,7 @@ public final class ScanCommand implements Callable<Integer> {
     long printed = 0;
     String cursor = "";
     Map<String, String> range =
-        Map.of("prefix", prefix, "from", from, "to", to, "values", values ? "true" : "");
+        Map.of("prefix", prefix, "start", from, "end", to, "values", values ? "true" : "");
     while (true) {
       // One more than is printed, because a cursor does not prove that another key follows.
       int wanted = (int) Math.min(PAGE - 1, limit - printed) + 1;

@@ -71,7 +71,7 @@ final class KvApi {
   /** Changes a key without a value in the request: adds to a counter, or touches. */
   private CompletableFuture<WebResponse> update(WebRequest request) {
     QueryString query =
-        QueryString.parse(request.query(), Set.of("add", "min", "max", "ttl", "touch", "return"));
+        QueryString.parse(request.query(), Set.of("add", "min", "max", "ttl", "touch", "include"));
     return query.text("touch").isPresent() ? touch(request) : add(request);
   }
 
@@ -107,7 +107,7 @@ final class KvApi {
 
   /** Gives a key a new time to live. */
   private CompletableFuture<WebResponse> touch(WebRequest request) {
-    QueryString query = QueryString.parse(request.query(), Set.of("touch", "return"));
+    QueryString query = QueryString.parse(request.query(), Set.of("touch", "include"));
     long ttlMillis = query.text("touch").map(Durations::ttlMillis).orElseThrow();
     KvRequest operation =
         new KvRequest.Touch(key(request), presentIf(request), ttlMillis, returnsValue(query));
@@ -127,12 +127,12 @@ final class KvApi {
 
   private static boolean returnsValue(QueryString query) {
     query
-        .text("return")
+        .text("include")
         .filter(wanted -> !wanted.equals("value"))
         .ifPresent(_ -> {
-          throw HttpProblem.badRequest("return must be value");
+          throw HttpProblem.badRequest("include must be value");
         });
-    return query.text("return").isPresent();
+    return query.text("include").isPresent();
   }
 
   /** A key was touched or deleted; the body is the value if it was asked for. */
@@ -162,7 +162,7 @@ final class KvApi {
 
   private CompletableFuture<WebResponse> delete(WebRequest request) {
     byte[] key = key(request);
-    QueryString query = QueryString.parse(request.query(), Set.of("return"));
+    QueryString query = QueryString.parse(request.query(), Set.of("include"));
     return calls
         .execute(request, new KvRequest.Delete(key, presentIf(request), returnsValue(query)))
         .thenApply(this::changed);

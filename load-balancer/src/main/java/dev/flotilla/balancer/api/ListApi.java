@@ -40,7 +40,7 @@ final class ListApi {
   private WebResponse list(WebRequest request) {
     QueryString query =
         QueryString.parse(
-            request.query(), Set.of("prefix", "from", "to", "limit", "cursor", "values"));
+            request.query(), Set.of("prefix", "start", "end", "limit", "cursor", "values"));
     int limit = query.text("limit").map(ListApi::limit).orElse(DEFAULT_LIMIT);
     boolean withValues = query.text("values").map(ListApi::flag).orElse(false);
     KvRequest.Scan scan = new KvRequest.Scan(range(query), limit, withValues);
@@ -57,8 +57,8 @@ final class ListApi {
 
   /** The keys that fit all parameters: they may be combined. */
   private static KeyInterval range(QueryString query) {
-    ByteString from = ByteString.copyFrom(query.bytes("from"));
-    ByteString to = ByteString.copyFrom(query.bytes("to"));
+    ByteString from = ByteString.copyFrom(query.bytes("start"));
+    ByteString to = ByteString.copyFrom(query.bytes("end"));
     ByteString cursor =
         query
             .text("cursor")

@@ -44,8 +44,8 @@ final class StaticFiles {
   List<Route> routes() {
     return Stream.of(
             Route.page("/", request -> serve("index.html", request)),
-            Route.page(UI + "{file}", this::part),
-            Route.page(UI + "vendor/{file}", this::part),
+            Route.page(UI + "{asset}", this::part),
+            Route.page(UI + "vendor/{asset}", this::part),
             Route.page(
                 "/openapi.yaml",
                 _ -> new WebResponse(200).body("application/yaml", ByteBuffer.wrap(openApi))))

@@ -1,8 +1,8 @@
-openapi: 3.1.0
+openapi: 3.0.3
 info:
   title: Flotilla
   version: "1"
-  license: {name: Apache-2.0, identifier: Apache-2.0}
+  license: {name: Apache-2.0}
   description: |
     A sharded, linearizable key-value database. A write answered with success is on the disks of a majority of its
     group. Every error has an outcome: `not_applied` had no effect and never will, `unknown` may or may not take effect.
@@ -42,7 +42,7 @@ paths:
               required: [key, request]
               properties:
                 key: {type: string}
-                request: {type: string, examples: ["SET|mykey|myvalue", "GET|mykey|", "DELETE|mykey|"]}
+                request: {type: string, example: "SET|mykey|myvalue"}
       responses:
         "200":
           description: |
@@ -50,8 +50,8 @@ paths:
             did not. A value that is not UTF-8 text contains replacement characters.
           headers: &origin
             X-Flotilla-Group: {schema: {type: string}, description: "The group's name, or `none` when none was asked."}
-            X-Flotilla-Term: {schema: {type: integer}}
-            X-Flotilla-Revision: {schema: {type: integer}, description: "Of the key; 0 when absent or not known."}
+            X-Flotilla-Term: {schema: {type: integer, format: int64}}
+            X-Flotilla-Revision: {schema: {type: integer, format: int64}, description: "Of the key; 0 when absent or not known."}
           content: {application/json: {schema: {$ref: "#/components/schemas/FormAnswer"}}}
         "400":
           description: "A field is missing, the verb is unknown, or the keys differ or are empty."
@@ -84,11 +84,11 @@ paths:
         - name: If-None-Match
           in: header
           description: "`*`: only if the key is absent."
-          schema: {type: string, const: "*"}
+          schema: {type: string, enum: ["*"]}
         - name: ttl
           in: query
           description: "Time to live: a whole number and ms, s, m, h or d. Default: until deleted."
-          schema: {type: string, examples: ["30s"]}
+          schema: {type: string, example: "30s"}
       requestBody:
         required: true
         content: {application/octet-stream: {schema: {type: string, format: binary}}}
@@ -97,8 +97,8 @@ paths:
           description: The key existed and has the new value.
           headers: &originAndTag
             X-Flotilla-Group: {schema: {type: string}}
-            X-Flotilla-Term: {schema: {type: integer}}
-            X-Flotilla-Revision: {schema: {type: integer}}
+            X-Flotilla-Term: {schema: {type: integer, format: int64}}
+            X-Flotilla-Revision: {schema: {type: integer, format: int64}}
             ETag: {schema: {type: string}, description: The key's revision in quotes.}
         "201": {description: The key is new., headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -119,7 +119,7 @@ paths:
         A counter is a whole number of 64 bits in decimal, so a GET shows it. An absent key counts from 0. Nothing
         happens when the sum would be outside the bounds or 64 bits.
 
-        `touch` leaves the value and the revision as they are. `return=value` answers the value, if it has 16 KiB or
+        `touch` leaves the value and the revision as they are. `include=value` answers the value, if it has 16 KiB or
         less; a larger one is refused with TOO_LARGE, and nothing happens.
       parameters:
         - {$ref: "#/components/parameters/ClientId"}
@@ -132,20 +132,20 @@ paths:
         - name: ttl
           in: query
           description: "Time to live of a new counter. An existing one keeps its own."
-          schema: {type: string, examples: ["30s"]}
-        - {name: touch, in: query, description: The new time to live., schema: {type: string, examples: ["30s"]}}
+          schema: {type: string, example: "30s"}
+        - {name: touch, in: query, description: The new time to live., schema: {type: string, example: "30s"}}
         - &returnValue
-          name: return
+          name: include
           in: query
           description: "`value`: the response has the value. Only for `touch` and DELETE."
-          schema: {type: string, const: value}
+          schema: {type: string, enum: [value]}
         - {$ref: "#/components/parameters/IfMatch"}
       responses:
         "200":
           description: The key existed; the body is the sum, or the value.
           headers: *originAndTag
           content: &sumOrValue
-            text/plain: {schema: {type: string, examples: ["42"]}}
+            text/plain: {schema: {type: string, example: "42"}}
             application/octet-stream: {schema: {type: string, format: binary}}
         "201": {description: The key is new; the body is the sum., headers: *originAndTag, content: *sumOrValue}
         "204": {description: Touched., headers: *originAndTag}
@@ -179,8 +179,8 @@ paths:
           description: The value.
           headers:
             X-Flotilla-Group: {schema: {type: string}}
-            X-Flotilla-Term: {schema: {type: integer}}
-            X-Flotilla-Revision: {schema: {type: integer}}
+            X-Flotilla-Term: {schema: {type: integer, format: int64}}
+            X-Flotilla-Revision: {schema: {type: integer, format: int64}}
             ETag: {schema: {type: string}, description: The key's revision in quotes.}
             X-Flotilla-Expires-In: {schema: {type: string}, description: "Such as `29500ms`; only for a key with a TTL."}
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
@@ -244,8 +244,8 @@ paths:
         the other parameters with the cursor.
       parameters:
         - {name: prefix, in: query, schema: {type: string}}
-        - {name: from, in: query, description: The first key., schema: {type: string}}
-        - {name: to, in: query, description: The first key that is not listed any more., schema: {type: string}}
+        - {name: start, in: query, description: The first key., schema: {type: string}}
+        - {name: end, in: query, description: The first key that is not listed any more., schema: {type: string}}
         - {name: values, in: query, description: "Whether to list values, except those over 64 KiB.", schema: {type: boolean, default: false}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {name: cursor, in: query, description: From the previous page., schema: {type: string}}
@@ -269,12 +269,12 @@ paths:
                       properties:
                         key: {type: string, description: If it is UTF-8 text.}
                         key_base64: {type: string, description: Otherwise.}
-                        revision: {type: integer}
+                        revision: {type: integer, format: int64}
                         size: {type: integer, description: Bytes of the value.}
-                        expires_at_millis: {type: integer, description: "On the group's clock; only for a key with a TTL."}
+                        expires_at_millis: {type: integer, format: int64, description: "On the group's clock; only for a key with a TTL."}
                         value: {type: string, description: If it is UTF-8 text.}
                         value_base64: {type: string, description: Otherwise.}
-                  cursor: {type: ["string", "null"]}
+                  cursor: {type: string, nullable: true}
         "400": {$ref: "#/components/responses/BadRequest"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "429": {$ref: "#/components/responses/Overloaded"}
@@ -337,7 +337,7 @@ paths:
                       value: {type: string, description: UTF-8 text.}
                       value_base64: {type: string, description: Any bytes.}
                       ttl: {type: string}
-                      if_revision: {type: integer}
+                      if_revision: {type: integer, format: int64}
                       if_absent: {type: boolean}
                       if_present: {type: boolean}
                       delta: {type: integer, format: int64, description: For add.}
@@ -364,7 +364,7 @@ paths:
                         status: {type: integer, description: As of the single operation.}
                         outcome: {$ref: "#/components/schemas/Outcome"}
                         group: {type: string}
-                        revision: {type: integer}
+                        revision: {type: integer, format: int64}
                         sum: {type: integer, format: int64, description: After an add.}
                         value: {type: string, description: If it is UTF-8 text.}
                         value_base64: {type: string, description: Otherwise.}
@@ -439,14 +439,15 @@ paths:
                 required: [clusterId, ringEpoch, slots, groups]
                 properties:
                   clusterId: {type: string}
-                  ringEpoch: {type: integer}
+                  ringEpoch: {type: integer, format: int64}
                   slots: {type: integer}
-                  leader: {type: ["string", "null"]}
+                  leader: {type: string, nullable: true}
                   clusterSize: {type: integer}
                   findings:
                     type: array
                     description: What is wrong and what to do, the most severe first. Empty when all is well.
                     items:
+                      title: Finding
                       type: object
                       properties:
                         severity: {type: string, enum: [warn, bad]}
@@ -454,7 +455,7 @@ paths:
                         groups: {type: array, items: {type: string}}
                         commands: {type: array, items: {type: string}}
                         runbook: {type: string, description: Section of docs/runbook.md.}
-                        since: {type: ["integer", "null"], description: Milliseconds since 1970.}
+                        since: {type: integer, format: int64, nullable: true, description: Milliseconds since 1970.}
                   nodes: {type: array, items: {$ref: "#/components/schemas/Member"}}
                   groups:
                     type: array
@@ -464,9 +465,9 @@ paths:
                       properties:
                         id: {type: integer}
                         name: {type: string}
-                        leader: {type: ["string", "null"]}
-                        leaderNode: {type: ["string", "null"]}
-                        term: {type: integer}
+                        leader: {type: string, nullable: true}
+                        leaderNode: {type: string, nullable: true}
+                        term: {type: integer, format: int64}
                         size: {type: integer, description: Members.}
                         slots: {type: integer}
                         kind: {type: string, enum: [kv, mvcc], description: "`kv` owns slots, `mvcc` is one ordered keyspace."}
@@ -500,9 +501,9 @@ paths:
                 type: object
                 required: [success, entryId, leader]
                 properties:
-                  success: {type: boolean, const: true}
-                  entryId: {type: integer}
-                  leader: {type: ["string", "null"], description: Leader of the group that holds the record.}
+                  success: {type: boolean}
+                  entryId: {type: integer, format: int64}
+                  leader: {type: string, nullable: true, description: Leader of the group that holds the record.}
         "400": {$ref: "#/components/responses/BadRequest"}
         "409": {$ref: "#/components/responses/SessionExpired"}
         "413": {$ref: "#/components/responses/TooLarge"}
@@ -534,10 +535,10 @@ paths:
                       properties:
                         group: {type: string}
                         ok: {type: boolean}
-                        leader: {type: ["string", "null"]}
-                        term: {type: integer}
-                        micros: {type: integer}
-                        message: {type: ["string", "null"]}
+                        leader: {type: string, nullable: true}
+                        term: {type: integer, format: int64}
+                        micros: {type: integer, format: int64}
+                        message: {type: string, nullable: true}
         "503": {description: Some groups did not., content: *health}
         "429": {$ref: "#/components/responses/Overloaded"}
   /api/ring:
@@ -554,7 +555,7 @@ paths:
                 title: Ring
                 type: object
                 properties:
-                  epoch: {type: integer}
+                  epoch: {type: integer, format: int64}
                   slots: {type: integer}
                   groups: {type: array, items: {title: RingGroup, type: object, properties: {id: {type: integer}, name: {type: string}}}}
                   runs: {type: array, items: {type: array, items: {type: integer}}}
@@ -577,7 +578,7 @@ paths:
                   key: {type: string}
                   slot: {type: integer}
                   group: {type: string}
-                  leader: {type: ["string", "null"]}
+                  leader: {type: string, nullable: true}
                   members: {type: array, items: {type: string}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "413": {$ref: "#/components/responses/TooLarge"}
@@ -601,7 +602,7 @@ paths:
                 properties:
                   group: {type: string}
                   done: {type: boolean}
-                  leader: {type: ["string", "null"]}
+                  leader: {type: string, nullable: true}
                   message: {type: string}
         "503": {description: "No transfer, or none in time.", content: *stepped}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -649,7 +650,34 @@ paths:
       responses:
         "200":
           description: All of them, without their tokens.
-          content: {application/json: {schema: {type: object}}}
+          content:
+            application/json:
+              schema:
+                title: AccessTable
+                type: object
+                properties:
+                  enabled: {type: boolean}
+                  users:
+                    type: array
+                    items:
+                      title: User
+                      type: object
+                      properties:
+                        name: {type: string}
+                        roles: {type: array, items: {type: string}}
+                        tokens: {type: integer, description: How many the user has.}
+                        password: {type: boolean, description: Whether the user has one.}
+                        operationsPerSecond: {type: integer, description: 0 = no limit.}
+                  roles:
+                    type: array
+                    items:
+                      title: Role
+                      type: object
+                      properties:
+                        name: {type: string}
+                        level: {type: string, nullable: true}
+                        read: {type: array, items: {type: string}}
+                        write: {type: array, items: {type: string}}
     post:
       summary: Change users and roles
       operationId: changeAccess
@@ -659,6 +687,7 @@ paths:
         content:
           application/json:
             schema:
+              title: AccessChange
               type: object
               required: [action]
               properties:
@@ -678,8 +707,9 @@ paths:
           content:
             application/json:
               schema:
+                title: AccessChangeResult
                 type: object
-                properties: {enabled: {type: boolean}, token: {type: ["string", "null"]}}
+                properties: {enabled: {type: boolean}, token: {type: string, nullable: true}}
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {description: Not changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
   /api/log-in:
@@ -687,7 +717,7 @@ paths:
       summary: Who is logged in
       operationId: getLogIn
       responses:
-        "200": {description: The user., content: {application/json: {schema: {type: object, properties: {user: {type: ["string", "null"]}}}}}}
+        "200": {description: The user., content: {application/json: {schema: {title: CurrentUser, type: object, properties: {user: {type: string, nullable: true}}}}}}
     post:
       summary: Log in the dashboard
       operationId: logIn
@@ -695,7 +725,7 @@ paths:
       requestBody:
         required: true
         content:
-          application/json: {schema: {type: object, required: [token], properties: {token: {type: string}}}}
+          application/json: {schema: {title: LogInRequest, type: object, required: [token], properties: {token: {type: string}}}}
       responses:
         "204": {description: Logged in.}
         "401": {description: Nobody has this token., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -724,22 +754,22 @@ paths:
       responses:
         "200": {description: The page., content: {text/html: {schema: {type: string}}}}
         "304": {description: Nothing changed.}
-  /ui/{file}:
+  /ui/{asset}:
     get:
       summary: Files of the dashboard
       operationId: getDashboardFile
       tags: [Dashboard]
-      parameters: [{name: file, in: path, required: true, schema: {type: string}}]
+      parameters: [{name: asset, in: path, required: true, schema: {type: string}}]
       responses:
         "200": {description: The file., content: {text/plain: {schema: {type: string}}}}
         "304": {description: Nothing changed.}
         "404": {description: There is no such file., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-  /ui/vendor/{file}:
+  /ui/vendor/{asset}:
     get:
       summary: Third-party files of the dashboard
       operationId: getVendorFile
       tags: [Dashboard]
-      parameters: [{name: file, in: path, required: true, schema: {type: string}}]
+      parameters: [{name: asset, in: path, required: true, schema: {type: string}}]
       responses:
         "200": {description: The file., content: {text/plain: {schema: {type: string}}}}
         "304": {description: Nothing changed.}
@@ -775,7 +805,7 @@ components:
       description: |
         A new number from 1 for each command, also after a restart of the caller; retries repeat it. Another command
         with an old number is refused. Requires X-Client-Id.
-      schema: {type: integer, minimum: 1}
+      schema: {type: integer, format: int64, minimum: 1}
     AckedBelow:
       name: X-Acked-Below
       in: header
@@ -783,7 +813,7 @@ components:
         The caller has the answers to all its commands below this number and will not retry them, so they can be
         deleted. Without it the newest 1,024 answers for each slot are kept for an hour after the last command. A retry
         of an older command gets SESSION_EXPIRED.
-      schema: {type: integer, minimum: 0, default: 0}
+      schema: {type: integer, format: int64, minimum: 0, default: 0}
     Timeout:
       name: X-Timeout
       in: header
@@ -817,12 +847,12 @@ components:
       required: [response, error_code]
       properties:
         response: {type: string}
-        error_code: {type: string, const: SUCCESS}
+        error_code: {type: string, enum: [SUCCESS]}
     FormError:
       type: object
       required: [response, error_code, outcome, message]
       properties:
-        response: {type: string, const: ""}
+        response: {type: string, maxLength: 0}
         error_code: {type: string}
         outcome: {type: string, enum: [not_applied, unknown]}
         message: {type: string}
@@ -838,7 +868,7 @@ components:
         code: {type: string}
         outcome: {$ref: "#/components/schemas/Outcome"}
         retryable: {type: boolean, description: Whether the same request may succeed later.}
-        group: {type: ["string", "null"]}
+        group: {type: string, nullable: true}
     Member:
       type: object
       properties:

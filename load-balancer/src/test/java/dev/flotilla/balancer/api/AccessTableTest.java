@@ -34,8 +34,8 @@ final class AccessTableTest {
       """
       route                  nobody reader writer editor observer operator admin
       GET /                  yes    yes    yes    yes    yes      yes      yes
-      GET /ui/{file}         yes    yes    yes    yes    yes      yes      yes
-      GET /ui/vendor/{file}  yes    yes    yes    yes    yes      yes      yes
+      GET /ui/{asset}        yes    yes    yes    yes    yes      yes      yes
+      GET /ui/vendor/{asset} yes    yes    yes    yes    yes      yes      yes
       GET /openapi.yaml      yes    yes    yes    yes    yes      yes      yes
       GET /livez             yes    yes    yes    yes    yes      yes      yes
       GET /readyz            yes    yes    yes    yes    yes      yes      yes

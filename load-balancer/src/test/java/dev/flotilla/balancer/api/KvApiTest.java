@@ -81,7 +81,7 @@ final class KvApiTest {
     HttpResponse<String> touched = DOOR.call("POST", "/v1/kv/session?touch=30s", "");
     assertThat(touched.statusCode()).isEqualTo(204);
     assertThat(header(touched, "ETag")).isEqualTo(header(put, "ETag"));
-    HttpResponse<String> read = DOOR.call("POST", "/v1/kv/session?touch=1m&return=value", "");
+    HttpResponse<String> read = DOOR.call("POST", "/v1/kv/session?touch=1m&include=value", "");
     assertThat(read.statusCode()).isEqualTo(200);
     assertThat(read.body()).isEqualTo("alice");
     HttpResponse<String> head = DOOR.call("HEAD", "/v1/kv/session", "");
@@ -95,16 +95,16 @@ final class KvApiTest {
   @Test
   void aDeleteReturnsTheValueToOneCaller() {
     DOOR.call("PUT", "/v1/kv/job", "todo");
-    HttpResponse<String> taken = DOOR.call("DELETE", "/v1/kv/job?return=value", "");
+    HttpResponse<String> taken = DOOR.call("DELETE", "/v1/kv/job?include=value", "");
     assertThat(taken.statusCode()).isEqualTo(200);
     assertThat(taken.body()).isEqualTo("todo");
-    assertThat(DOOR.call("DELETE", "/v1/kv/job?return=value", "").statusCode()).isEqualTo(404);
+    assertThat(DOOR.call("DELETE", "/v1/kv/job?include=value", "").statusCode()).isEqualTo(404);
   }
 
   @Test
   void updatesThatMakeNoSenseAreRefused() {
     for (String query :
-        List.of("", "?touch=soon", "?touch=1s&ttl=1s", "?touch=1s&add=1", "?touch=1s&return=key")) {
+        List.of("", "?touch=soon", "?touch=1s&ttl=1s", "?touch=1s&add=1", "?touch=1s&include=key")) {
       assertThat(DOOR.call("POST", "/v1/kv/k" + query, "").statusCode()).as(query).isEqualTo(400);
     }
     assertThat(DOOR.call("POST", "/v1/kv/k?add=1", "", "If-Match", "*").statusCode())
@@ -422,7 +422,7 @@ final class KvApiTest {
     try (Door door = new Door(KV, limits)) {
       door.call("PUT", "/v1/kv/" + prefix + "a", "");
       door.call("PUT", "/v1/kv/" + prefix + "b", "");
-      String range = "/v1/kv?limit=1&prefix=" + prefix + "&from=" + prefix + "a&to=" + prefix + "c";
+      String range = "/v1/kv?limit=1&prefix=" + prefix + "&start=" + prefix + "a&end=" + prefix + "c";
       String page = door.call("GET", range, "").body();
       Matcher cursor = Pattern.compile("\"cursor\":\"([^\"]*)\"").matcher(page);
       assertThat(cursor.find()).isTrue();
@@ -451,13 +451,13 @@ final class KvApiTest {
     for (String key : List.of("a", "b/1", "b/2", "b/3", "c")) {
       DOOR.call("PUT", "/v1/kv/" + key, "<" + key + ">");
     }
-    assertThat(DOOR.call("GET", "/v1/kv?from=b/2&to=c&values=true", "").body())
+    assertThat(DOOR.call("GET", "/v1/kv?start=b/2&end=c&values=true", "").body())
         .contains("\"value\":\"<b/2>\"", "\"value\":\"<b/3>\"")
         .doesNotContain("b/1", "<c>");
-    assertThat(DOOR.call("GET", "/v1/kv?prefix=b/&from=b/3", "").body())
+    assertThat(DOOR.call("GET", "/v1/kv?prefix=b/&start=b/3", "").body())
         .contains("b/3")
         .doesNotContain("b/2", "value", "\"c\"");
-    assertThat(DOOR.call("GET", "/v1/kv?from=c&to=b", "").body())
+    assertThat(DOOR.call("GET", "/v1/kv?start=c&end=b", "").body())
         .isEqualTo("{\"keys\":[],\"cursor\":null}");
   }
 

@@ -122,7 +122,7 @@ final class OpenApiTest {
     kv("POST", long_ + "?add=1");
     kv("POST", "/v1/kv/n?touch=1s");
     kv("POST", "/v1/kv/none?touch=1s");
-    kv("DELETE", "/v1/kv/n?return=value");
+    kv("DELETE", "/v1/kv/n?include=value");
     failing(() -> kv("POST", "/v1/kv/n?add=1"));
     failWith(FailureCode.NOT_A_NUMBER, () -> kv("POST", "/v1/kv/n?add=1"));
     failWith(FailureCode.SESSION_EXPIRED, () -> kv("DELETE", "/v1/kv/k"));
@@ -246,8 +246,8 @@ final class OpenApiTest {
       String operation =
           switch (path) {
             case "/" -> "get /";
-            case "/ui/style.css" -> "get /ui/{file}";
-            default -> "get /ui/vendor/{file}";
+            case "/ui/style.css" -> "get /ui/{asset}";
+            default -> "get /ui/vendor/{asset}";
           };
       HttpResponse<String> page = DOOR.call("GET", path, "");
       note(operation, page);
@@ -256,8 +256,8 @@ final class OpenApiTest {
           DOOR.call(
               "GET", path, "", "If-None-Match", page.headers().firstValue("ETag").orElseThrow()));
     }
-    note("get /ui/{file}", DOOR.call("GET", "/ui/none", ""));
-    note("get /ui/vendor/{file}", DOOR.call("GET", "/ui/vendor/none", ""));
+    note("get /ui/{asset}", DOOR.call("GET", "/ui/none", ""));
+    note("get /ui/vendor/{asset}", DOOR.call("GET", "/ui/vendor/none", ""));
     // Its stream has no end of its own; that it begins is what OperatorApiTest reads.
     happened.add("get /api/events 200");
     DOOR.operator.close();
