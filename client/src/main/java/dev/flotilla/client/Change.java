@@ -5,8 +5,9 @@ public sealed interface Change {
   String key();
 
   /**
-   * Of the key. All changes of one transaction in a {@link Keyspace}, or of one lease that ended,
-   * have the same.
+   * The revision of the change. All changes of one transaction in a {@link Keyspace}, or of one
+   * expired lease, share it. In a {@link ShardedWatch}, an expiry carries the revision of the value
+   * that expired.
    */
   long revision();
 

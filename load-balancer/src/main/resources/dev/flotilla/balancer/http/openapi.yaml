@@ -292,7 +292,8 @@ paths:
 
         A client that reconnects with `Last-Event-ID`, as browsers do, misses nothing and gets nothing twice, with any
         balancer. After a long time the changes are no longer known: then `missed` comes first. List the keys again after
-        it, and ignore changes whose revision is not larger than the one listed.
+        it, and ignore changes whose revision is smaller than the one listed. An expiry carries the revision of the
+        value that expired.
       parameters:
         - {name: key, in: query, description: This key only., schema: {type: string}}
         - {name: prefix, in: query, description: "All keys that begin with it. Default: all keys.", schema: {type: string}}
