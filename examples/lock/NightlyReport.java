@@ -7,13 +7,13 @@ void main(String[] addresses) {
   }
 }
 
-long newest = 0;
+long highestToken = 0;
 
 /** What the lock protects. It refuses a process that lost the lock and does not know it yet. */
 void write(long token, String text) {
-  if (token < newest) {
+  if (token < highestToken) {
     throw new IllegalStateException("another process has the lock");
   }
-  newest = token;
+  highestToken = token;
   IO.println("written: " + text);
 }

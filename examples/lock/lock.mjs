@@ -10,5 +10,5 @@ async function lock(method, parameters, headers) {
 const token = await lock("PUT", "?ttl=10s", { "If-None-Match": "*" });
 
 await lock("POST", "?touch=10s", { "If-Match": token }); // every few seconds; an error says that it is lost
-console.log("written: the report"); // send the token along: whoever is written to refuses smaller ones
+console.log("written: the report"); // send the token with the write: the receiver refuses smaller ones
 await lock("DELETE", "", { "If-Match": token });

@@ -17,5 +17,5 @@ except HTTPError as error:
     sys.exit("another process has the lock" if error.code == 412 else error)
 
 lock("POST", "?touch=10s", If_Match=token)  # every few seconds; an error says that it is lost
-print("written: the report")  # send the token along: whoever is written to refuses smaller ones
+print("written: the report")  # send the token with the write: the receiver refuses smaller ones
 lock("DELETE", If_Match=token)

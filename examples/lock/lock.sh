@@ -5,10 +5,10 @@ lock=${1:-http://127.0.0.1:8080}/v1/kv/lock/nightly
 token=$(curl -sf -D - -X PUT "$lock?ttl=10s" -H 'If-None-Match: *' -d "$(hostname)" | tr -d '\r' | sed -n 's/^ETag: //ip')
 [ -n "$token" ] || { echo "another process has the lock"; exit 1; }
 
-# Every few seconds: keep it. HTTP 412 or 404: it is lost, stop working.
+# Every few seconds: renew it. HTTP 412: it is lost, stop working.
 curl -sf -X POST "$lock?touch=10s" -H "If-Match: $token" || exit 1
 
-echo "written: the report" # send the token along: whoever is written to refuses smaller ones
+echo "written: the report" # send the token with the write: the receiver refuses smaller ones
 
 # Release it, but not another process's.
 curl -sf -X DELETE "$lock" -H "If-Match: $token"
