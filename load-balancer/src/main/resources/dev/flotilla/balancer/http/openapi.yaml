@@ -127,8 +127,8 @@ paths:
         - {$ref: "#/components/parameters/AckedBelow"}
         - {$ref: "#/components/parameters/Timeout"}
         - {name: add, in: query, description: May be negative., schema: {type: integer, format: int64}}
-        - {name: min, in: query, description: Least sum allowed., schema: {type: integer, format: int64}}
-        - {name: max, in: query, description: Greatest sum allowed., schema: {type: integer, format: int64}}
+        - {name: min, in: query, description: Minimum sum allowed., schema: {type: integer, format: int64}}
+        - {name: max, in: query, description: Maximum sum allowed., schema: {type: integer, format: int64}}
         - name: ttl
           in: query
           description: "Time to live of a new counter. An existing one keeps its own."
@@ -288,7 +288,7 @@ paths:
       description: |
         Server-sent events. `changes` has the changes of some keys since the last event, in the order of each key:
         `{"changes":[{"type":"put","key":"a","revision":5,"value":"1"},{"type":"delete","key":"b","revision":6}]}`. An
-        expired key is deleted too. Keys and values that are no text come as `key_base64` and `value_base64`.
+        expired key is deleted too. Keys and values that are not UTF-8 come as `key_base64` and `value_base64`.
 
         A client that reconnects with `Last-Event-ID`, as browsers do, misses nothing and gets nothing twice, with any
         balancer. After a long time the changes are no longer known: then `missed` comes first. List the keys again after
@@ -297,7 +297,7 @@ paths:
       parameters:
         - {name: key, in: query, description: This key only., schema: {type: string}}
         - {name: prefix, in: query, description: "All keys that begin with it. Default: all keys.", schema: {type: string}}
-        - {name: after, in: query, description: "As Last-Event-ID, which comes first.", schema: {type: string}}
+        - {name: after, in: query, description: "The same as Last-Event-ID; the header takes precedence.", schema: {type: string}}
         - {name: Last-Event-ID, in: header, description: "The id of the last event. Default: only what happens from now on.", schema: {type: string}}
       responses:
         "200": {description: The changes., content: {text/event-stream: {schema: {type: string}}}}
@@ -310,7 +310,7 @@ paths:
       tags: [Keys]
       description: |
         At the same time and in no order; each is answered in its place with the status it would have had alone. A batch
-        with any nonsense in it is refused as a whole. With `X-Client-Id` the operations take the numbers from
+        with an invalid operation is refused as a whole. With `X-Client-Id` the operations take the numbers from
         `X-Request-Seq` on, one each.
       parameters: *call
       requestBody:
