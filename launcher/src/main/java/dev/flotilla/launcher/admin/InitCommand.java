@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "init",
     description = {
-      "Begins a new cluster, once in its life.",
+      "Initialises a new cluster. Run it once.",
       "",
       "Start all its nodes first; they wait for this command. Then they elect leaders and serve. A"
           + " second",

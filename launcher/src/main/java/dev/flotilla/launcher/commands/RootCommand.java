@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
       "  flotilla up                       nine nodes, three groups and the balancer, until Ctrl-C",
       "  flotilla set greeting hello       in another terminal",
       "  flotilla get greeting",
-      "  flotilla status                   who leads, how far everyone is",
+      "  flotilla status                   leaders and replication lag",
       "  flotilla demo                     a guided tour: a leader dies, nothing is lost",
       "  flotilla members --help           more nodes, fewer nodes, other nodes",
       "",

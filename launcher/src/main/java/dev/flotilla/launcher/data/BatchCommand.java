@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "batch",
     description = {
-      "Carries out many operations, a line each, and prints what became of each.",
+      "Runs many operations, one per line, and prints the result of each.",
       "",
       "  SET key value       the value is all that follows the blank after the key",
       "  GET key",

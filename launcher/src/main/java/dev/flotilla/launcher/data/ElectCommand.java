@@ -46,7 +46,7 @@ public final class ElectCommand implements Callable<Integer> {
       index = "2..*",
       arity = "0..*",
       paramLabel = "COMMAND",
-      description = "What to run, and its arguments; behind --.")
+      description = "The command and its arguments, after --.")
   private List<String> command = List.of();
 
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -19,12 +19,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "export",
     description = {
-      "Prints all keys with values, revisions and expiry times as lines of JSON.",
+      "Prints the sharded keys with values, revisions and expiry times as JSON lines.",
       "flotilla import reads them, into this cluster or any other.",
       "",
-      "Each key is as it was at some moment of the export; all together are no picture of one"
-          + " moment. The",
-      "export is whole only if the exit code is 0."
+      "The etcd keyspace is not included. The export is not a point-in-time snapshot.",
+      "It is complete only if the exit code is 0."
     },
     footer = {
       "  flotilla export > all.jsonl",

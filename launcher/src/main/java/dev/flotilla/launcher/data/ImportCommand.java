@@ -89,14 +89,14 @@ public final class ImportCommand implements Callable<Integer> {
         description = "Copies only keys that begin with it. Default: all.")
     private String prefix = "";
 
-    @Option(names = "--once", description = "Ends when all of this moment is copied.")
+    @Option(names = "--once", description = "Copies the current keys and exits.")
     private boolean once;
 
     @Option(
         names = "--after",
         paramLabel = "REV",
         description =
-            "Goes on after this revision, up to which all is copied already. The message of a copy that broke off names it.")
+            "Resumes after this revision. An interrupted copy prints the revision to use.")
     private @Nullable Long after;
   }
 

@@ -157,8 +157,7 @@ public interface KeyCommands {
         "",
         "A counter is a whole number of 64 bits in decimal; exit code 1 when the value is something"
             + " else,",
-        "4 when the sum would be outside the bounds or 64 bits. A counter that expires keeps its"
-            + " time."
+        "4 when the sum would be outside the bounds or 64 bits. An existing counter keeps its TTL."
       },
       footer = {
         "  flotilla incr visits",
@@ -176,9 +175,9 @@ public interface KeyCommands {
                   "How long the counter lives if this creates it, as in 30s or 5m. Default: for"
                       + " ever.")
           String ttl,
-      @Option(names = "--min", paramLabel = "N", description = "Least sum allowed.")
+      @Option(names = "--min", paramLabel = "N", description = "Minimum sum allowed.")
           @Nullable Long min,
-      @Option(names = "--max", paramLabel = "N", description = "Greatest sum allowed.")
+      @Option(names = "--max", paramLabel = "N", description = "Maximum sum allowed.")
           @Nullable Long max,
       @Parameters(index = "0", paramLabel = "KEY", description = "The key.") String key,
       @Parameters(
@@ -209,7 +208,7 @@ public interface KeyCommands {
         "flotilla cas [OPTIONS] --absent KEY NEW"
       },
       description = {
-        "Sets a key only if its value is the expected one, with nothing in between.",
+        "Sets a key only if it has the expected value (atomic compare-and-set).",
         "",
         "Exit code 4 when the value is another one, or changed while this looked; 3 when there is"
             + " no",

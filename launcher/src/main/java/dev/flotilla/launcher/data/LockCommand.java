@@ -19,14 +19,14 @@ import picocli.CommandLine.Parameters;
     name = "lock",
     description = {
       "Waits for a lock and runs a command while it has it.",
-      "The command's exit code is this one's. Should the lock be lost, the command is ended first."
-          + " It",
-      "finds a number in FLOTILLA_FENCING_TOKEN that grows with every holder: what it writes to can",
-      "refuse smaller ones. Without a command the lock is held until Ctrl-C."
+      "Exits with the command's exit code. If the lock is lost, the command is stopped.",
+      "FLOTILLA_FENCING_TOKEN gives the command a number that grows with every holder. Send it with",
+      "each write, so that the receiver can refuse smaller ones.",
+      "Without a command the lock is held until Ctrl-C."
     },
     footer = {
       "  flotilla lock jobs/nightly -- ./backup.sh --full",
-      "  flotilla lock --wait 5s deploy -- make deploy      exit code 4 when others hold it so long"
+      "  flotilla lock --wait 5s deploy -- make deploy      exit code 4 if not acquired in 5 s"
     })
 public final class LockCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -45,7 +45,7 @@ public final class LockCommand implements Callable<Integer> {
       index = "1..*",
       arity = "0..*",
       paramLabel = "COMMAND",
-      description = "What to run, and its arguments; behind --.")
+      description = "The command and its arguments, after --.")
   private List<String> command = List.of();
 
   private final Terminal terminal;

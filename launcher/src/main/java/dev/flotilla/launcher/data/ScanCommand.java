@@ -22,7 +22,7 @@ import tools.jackson.databind.JsonNode;
     name = "scan",
     description = {
       "Lists the keys that begin with a prefix, or all, in the order of their bytes.",
-      "A key that is there all the while is listed once; the list is no picture of one moment.",
+      "A key that exists throughout is listed once. The list is not a point-in-time snapshot.",
       "",
       "A key that is no text, or that would not stay on its line, is shown in base 64 behind"
           + " base64:.",

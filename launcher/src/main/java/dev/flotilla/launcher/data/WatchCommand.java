@@ -18,10 +18,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "watch",
     description = {
-      "Prints each change of the keys that begin with a prefix, until Ctrl-C.",
-      "These are the keys for configuration, discovery, locks and elections, which etcd's clients"
-          + " see",
-      "too; not those of flotilla set."
+      "Prints each change under a prefix of the etcd keyspace, until Ctrl-C.",
+      "It does not show keys written by flotilla set or the HTTP API. To watch those:",
+      "  curl -N 'http://127.0.0.1:8080/v1/kv:watch?prefix=user/'"
     },
     footer = {
       "  flotilla watch services/",
@@ -42,7 +41,7 @@ public final class WatchCommand implements Callable<Integer> {
       names = "--count",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Ends after so many changes. Default: goes on until Ctrl-C.")
+      description = "Exits after N changes. Default: runs until Ctrl-C.")
   private long count;
 
   @Parameters(

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 @Command(
     name = "logs",
     description = {
-      "Shows the end of the logs, all programs' together by time or one's alone.",
+      "Shows the end of the log of one process, or of all merged by time.",
       "",
       "flotilla up logs as flotilla when everything runs in its process; with --processes it logs"
           + " as",

@@ -24,7 +24,7 @@ public final class ClusterOption {
       paramLabel = "CLUSTER",
       defaultValue = "${env:" + VARIABLE + "}",
       description =
-          "Which cluster: its data directory, its cluster file, or the URL of a balancer. Default: what FLOTILLA_CLUSTER says, else ./flotilla-data.")
+          "Which cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
   private @Nullable String given;
 
   private String text() {

@@ -24,7 +24,7 @@ public final class TlsOptions {
       paramLabel = "FILE",
       defaultValue = "${env:FLOTILLA_CA}",
       description =
-          "Certificate authorities for https, as a PEM file. Default: what FLOTILLA_CA says, else those of the data directory's cluster, else the system's.")
+          "Certificate authorities for https, as a PEM file. Default: FLOTILLA_CA if set, else those of the data directory's cluster, else the system's.")
   private @Nullable Path file;
 
   @Option(
@@ -32,7 +32,7 @@ public final class TlsOptions {
       paramLabel = "FILE",
       defaultValue = "${env:FLOTILLA_CERT}",
       description =
-          "Your certificate, with the key beside it (NAME.crt and NAME.key). Default: what FLOTILLA_CERT says, else admin.crt of the data directory's cluster.")
+          "Your certificate, with the key beside it (NAME.crt and NAME.key). Default: FLOTILLA_CERT if set, else admin.crt of the data directory's cluster.")
   private @Nullable Path certificate;
 
   /**
