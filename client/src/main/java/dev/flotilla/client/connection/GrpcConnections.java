@@ -77,7 +77,7 @@ public final class GrpcConnections implements NodeConnections {
     this.nanoTime = nanoTime;
     // Configured addresses must be valid. Invalid addresses reported by nodes are ignored later.
     addresses.values().forEach(NodeAddress::parse);
-    want(addresses);
+    setAddresses(addresses);
   }
 
   @Override
@@ -93,7 +93,7 @@ public final class GrpcConnections implements NodeConnections {
   }
 
   @Override
-  public synchronized void want(Map<Integer, String> addresses) {
+  public synchronized void setAddresses(Map<Integer, String> addresses) {
     if (closed) {
       return;
     }

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 
 /** A request of a {@link NodeClient}. After submission only the client's event loop uses it. */
 final class PendingRequest extends DeadlineWheel.Item {
-  /** Counted for each request besides its body, towards the limit of outstanding bytes. */
+  /** Added to the size of each body for the limit of outstanding bytes. */
   static final int OVERHEAD_BYTES = 64;
 
   /** Only a command can have an effect. */
@@ -80,8 +80,8 @@ final class PendingRequest extends DeadlineWheel.Item {
   }
 
   /**
-   * The answer when the node gave none. A command passed to a stream may have reached the log, so
-   * its outcome is unknown. All other requests were not applied.
+   * The reply to report when the node did not respond. A command passed to a stream may have
+   * reached the log, so its outcome is unknown. All other requests were not applied.
    */
   Reply withoutAnswer(ErrorCode error, String message) {
     return refusal(

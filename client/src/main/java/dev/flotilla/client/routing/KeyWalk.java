@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * a page has what lies before the first position that some group did not reach.
  *
  * <p>A key that exists all the while is listed exactly once, because every page begins where the
- * previous one ended, in the order of keys. The pages are no picture of one moment.
+ * previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
  */
 public final class KeyWalk {
   /** Limits the rounds per page, because a round can find no keys. */

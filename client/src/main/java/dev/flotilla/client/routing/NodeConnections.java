@@ -26,7 +26,7 @@ public interface NodeConnections extends AutoCloseable {
    * once no request is in flight, or after a timeout. Called periodically and when members change;
    * never blocks.
    */
-  default void want(Map<Integer, String> addresses) {}
+  default void setAddresses(Map<Integer, String> addresses) {}
 
   @Override
   void close();

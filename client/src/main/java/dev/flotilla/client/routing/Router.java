@@ -83,7 +83,7 @@ public final class Router implements KvService, MvccService {
     for (GroupRoute route : routes) {
       route.members.everyone().forEach(member -> putIfAbsent(addresses, member));
     }
-    nodes.want(addresses);
+    nodes.setAddresses(addresses);
   }
 
   private static void putIfAbsent(Map<Integer, String> addresses, GroupView.Member member) {

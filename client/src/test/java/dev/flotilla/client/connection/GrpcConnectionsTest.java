@@ -81,7 +81,7 @@ final class GrpcConnectionsTest {
     assertThat(refused.getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
     assertThat(refused.getError()).isEqualTo(ErrorCode.ERROR_CODE_UNAVAILABLE);
 
-    connections.want(Map.of(1, first, 4, serve("fourth", false)));
+    connections.setAddresses(Map.of(1, first, 4, serve("fourth", false)));
 
     assertThat(answerOf(4)).isEqualTo("fourth");
     assertThat(answerOf(1)).isEqualTo("first");
@@ -110,7 +110,7 @@ final class GrpcConnectionsTest {
     open(Map.of(1, serve("old", false)));
     assertThat(answerOf(1)).isEqualTo("old");
 
-    connections.want(Map.of(1, serve("new", false)));
+    connections.setAddresses(Map.of(1, serve("new", false)));
 
     assertThat(answerOf(1)).isEqualTo("new");
   }
@@ -121,8 +121,8 @@ final class GrpcConnectionsTest {
     CompletableFuture<Reply> answer = command(1);
     Awaitility.await().until(() -> !held.isEmpty());
 
-    connections.want(Map.of());
-    connections.want(Map.of());
+    connections.setAddresses(Map.of());
+    connections.setAddresses(Map.of());
     assertThat(answer).isNotCompleted();
     assertThat(command(1).get(20, TimeUnit.SECONDS).getOutcome())
         .isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
@@ -137,9 +137,9 @@ final class GrpcConnectionsTest {
     CompletableFuture<Reply> answer = command(1);
     Awaitility.await().until(() -> !held.isEmpty());
 
-    connections.want(Map.of());
+    connections.setAddresses(Map.of());
     nanoTime.addAndGet(TimeUnit.SECONDS.toNanos(11));
-    connections.want(Map.of());
+    connections.setAddresses(Map.of());
 
     assertThat(answer.get(20, TimeUnit.SECONDS).getOutcome()).isEqualTo(Outcome.OUTCOME_UNKNOWN);
   }
@@ -149,7 +149,7 @@ final class GrpcConnectionsTest {
     String first = serve("first", false);
     assertThatIllegalArgumentException().isThrownBy(() -> open(Map.of(1, "nowhere")));
     open(Map.of(1, first));
-    connections.want(Map.of(1, first, 2, "nowhere"));
+    connections.setAddresses(Map.of(1, first, 2, "nowhere"));
     assertThat(command(2).get(20, TimeUnit.SECONDS).getOutcome())
         .isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
     assertThat(answerOf(1)).isEqualTo("first");

@@ -106,7 +106,7 @@ final class FakeNodes implements NodeConnections {
   }
 
   @Override
-  public void want(Map<Integer, String> addresses) {
+  public void setAddresses(Map<Integer, String> addresses) {
     wanted = Map.copyOf(addresses);
   }
 

@@ -1,14 +1,13 @@
 package dev.flotilla.kv.state;
 
 /**
- * What a session stores of a command: the answer, and 32 bits of the command's content. They tell a
- * retry from another command with the same number, which a client sends that restarts and counts
- * from 1.
+ * What a session stores of a command: the answer, and a 32-bit fingerprint of its content. The
+ * fingerprint distinguishes a retry from a new command that reuses a sequence number, as when a
+ * client restarts and counts from 1 again.
  *
- * <p>A collision costs what every reuse of a number would cost without the fingerprint: the client
- * gets an old answer and its command has no effect. That happens to one in 4 billion reused
- * numbers. The fingerprint does not resist deliberate collisions; client ids are secret for that
- * reason.
+ * <p>After a collision the client gets an old answer and its command has no effect. That happens to
+ * one in 4 billion reused numbers. The fingerprint does not resist deliberate collisions; client
+ * ids are secret for that reason.
  */
 public record ExecutedCommand(int fingerprint, byte[] answer) {
 

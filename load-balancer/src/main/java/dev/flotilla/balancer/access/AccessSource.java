@@ -14,16 +14,17 @@ public interface AccessSource {
   AccessRules current();
 
   /**
-   * Changes the newest table. When somebody else was faster, the change is made again.
+   * Applies a change to the newest table, and retries after a concurrent update. By default a
+   * source is read-only and refuses every change.
    *
    * @param change fails with {@link AccessChangeException} when it does not fit the table
-   * @return completes with the new table when this balancer decides by it
+   * @return completes with the new table once this balancer enforces it
    */
   default CompletableFuture<AccessTable> change(UnaryOperator<AccessTable> change) {
     try {
       var _ = change.apply(current().table());
     } catch (AccessChangeException e) {
-      return CompletableFuture.failedFuture(e); // more to the point
+      return CompletableFuture.failedFuture(e); // a more specific error than READ_ONLY
     }
     return CompletableFuture.failedFuture(
         new AccessChangeException(AccessChangeException.Reason.READ_ONLY));

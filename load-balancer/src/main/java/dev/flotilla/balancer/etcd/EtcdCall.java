@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The call of a client that is being executed.
+ * The context of an etcd call in progress.
  *
- * @param pass for its client's rights and the memory of its answer; null = the balancer's own call
+ * @param pass the client's permissions and memory quota; null = the balancer's own call
  * @param deadline null = the router's default
- * @param needsLeader whether the client wants an error, and not to wait, while there is no leader
+ * @param needsLeader whether the call fails instead of waiting while there is no leader
  */
 record EtcdCall(@Nullable Pass pass, @Nullable Deadline deadline, boolean needsLeader) {
 
@@ -29,7 +29,7 @@ record EtcdCall(@Nullable Pass pass, @Nullable Deadline deadline, boolean needsL
     return new EtcdCall(pass, Context.current().getDeadline(), NeedsLeader.isSet());
   }
 
-  /** Why the client may not do this now; null = it may. */
+  /** Checks the client's current permissions. Returns the refusal, or null if allowed. */
   KvAnswer.@Nullable Failed decide(MvccRequest request) {
     return pass == null ? null : pass.decide(request);
   }
@@ -48,7 +48,7 @@ record EtcdCall(@Nullable Pass pass, @Nullable Deadline deadline, boolean needsL
     return deadline == null ? CallOptions.DEFAULT : new CallOptions(leftNanos(), null);
   }
 
-  /** A larger answer is refused at once: it would wait for its memory in vain. */
+  /** A larger answer is refused at once: its memory could never be reserved. */
   long maxAnswerBytes() {
     return pass == null
         ? EtcdLimits.MAX_RANGE_BYTES

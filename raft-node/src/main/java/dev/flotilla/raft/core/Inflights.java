@@ -48,7 +48,7 @@ final class Inflights {
     bytes += appendBytes;
   }
 
-  /** Removes every append whose entries all lie within {@code matchIndex}. */
+  /** Removes every append that ends at or before {@code matchIndex}. */
   void acknowledged(long matchIndex) {
     while (count > 0 && lastIndexes[head] <= matchIndex) {
       bytes -= sizes[head];

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A membership as bytes, in log entries, log bases and snapshots. Numbers are unsigned LEB128.
+ * Encodes a membership for log entries and snapshot metadata. Numbers are unsigned LEB128.
  *
  * <pre>
  * version          1 byte
@@ -23,7 +23,7 @@ import java.util.TreeSet;
 public final class MembershipCodec {
   private static final int VERSION = 1;
 
-  /** A larger count is taken for damage. */
+  /** A larger count is treated as corruption. */
   private static final int MAX_NODES = 10_000;
 
   private MembershipCodec() {}
@@ -45,13 +45,13 @@ public final class MembershipCodec {
    */
   public static Membership decode(byte[] payload) {
     Cursor in = new Cursor(payload);
-    int version = payload.length == 0 ? 0 : payload[in.at++];
+    int version = payload.length == 0 ? 0 : payload[in.position++];
     if (version != VERSION) {
       throw new IllegalArgumentException("membership of an unknown version");
     }
     Membership membership =
         new Membership(readNodes(in), readNodes(in), readNodes(in), readNodes(in), readMembers(in));
-    if (in.at != payload.length) {
+    if (in.position != payload.length) {
       throw new IllegalArgumentException("membership with trailing bytes");
     }
     return membership;
@@ -74,7 +74,7 @@ public final class MembershipCodec {
 
   private static final class Cursor {
     private final byte[] bytes;
-    private int at;
+    private int position;
 
     Cursor(byte[] bytes) {
       this.bytes = bytes;
@@ -137,18 +137,18 @@ public final class MembershipCodec {
 
   private static String readText(Cursor in) {
     int length = readInt(in);
-    if (length > in.bytes.length - in.at) {
+    if (length > in.bytes.length - in.position) {
       throw new IllegalArgumentException("membership cut short");
     }
-    in.at += length;
-    return new String(in.bytes, in.at - length, length, StandardCharsets.UTF_8);
+    in.position += length;
+    return new String(in.bytes, in.position - length, length, StandardCharsets.UTF_8);
   }
 
   private static int readByte(Cursor in) {
-    if (in.at == in.bytes.length) {
+    if (in.position == in.bytes.length) {
       throw new IllegalArgumentException("membership cut short");
     }
-    return in.bytes[in.at++] & 0xff;
+    return in.bytes[in.position++] & 0xff;
   }
 
   private static void writeInt(ByteArrayOutputStream out, int value) {
@@ -163,10 +163,10 @@ public final class MembershipCodec {
   private static int readInt(Cursor in) {
     long value = 0;
     for (int shift = 0; shift < 35; shift += 7) {
-      if (in.at == in.bytes.length) {
+      if (in.position == in.bytes.length) {
         throw new IllegalArgumentException("membership cut short");
       }
-      int next = in.bytes[in.at++];
+      int next = in.bytes[in.position++];
       value |= (long) (next & 0x7f) << shift;
       if (next >= 0) {
         if (value > Integer.MAX_VALUE) {

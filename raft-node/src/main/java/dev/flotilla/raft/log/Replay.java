@@ -13,18 +13,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Rebuilds every group's state from the records, in the order in which they were written.
+ * Rebuilds every group's state from the records of the write-ahead log, in write order.
  *
- * <p>The first checkpoint is the starting point; every later one must agree with the state replayed
- * so far. Entries in deleted segments are marked absent. By the end, all of them must have been
- * compacted, reset or replaced.
+ * <p>A checkpoint lists each group's snapshot metadata, hard state and last index. The first one
+ * gives the initial state; every later one must agree with the state replayed so far. Entries in
+ * deleted segments are marked absent. By the end, all of them must have been compacted, reset or
+ * replaced.
  */
 final class Replay {
   private final SortedMap<Integer, GroupState> groups = new TreeMap<>();
   private final Set<Integer> checkpointed = new HashSet<>();
-  private boolean started;
-  private boolean starting;
-  private long checkpointGroups;
+  private boolean sawCheckpoint;
+  private boolean inFirstCheckpoint;
+  private long expectedGroups;
 
   SortedMap<Integer, GroupState> groups() {
     return groups;
@@ -35,7 +36,7 @@ final class Replay {
    */
   void apply(Record record, String path, long location) throws LogDamagedException {
     try {
-      if (!started && record.type() != RecordType.CHECKPOINT) {
+      if (!sawCheckpoint && record.type() != RecordType.CHECKPOINT) {
         throw new IllegalArgumentException("the segment does not begin with a checkpoint");
       }
       apply(record, location);
@@ -71,6 +72,7 @@ final class Replay {
     }
     switch (type) {
       case ENTRY -> entry(group(record), record, location);
+      // The index field of this record holds the vote.
       case HARD_STATE ->
           group(record).setHardState(new HardState(record.term(), Math.toIntExact(record.index())));
       case CREATE -> {
@@ -82,7 +84,7 @@ final class Replay {
       case COMPACT -> group(record).compactTo(record.base());
       case RESET -> group(record).resetTo(record.base());
       case REMOVE -> {
-        group(record);
+        group(record); // throws if the group is unknown
         groups.remove(record.group());
       }
       case CHECKPOINT -> startCheckpoint(record);
@@ -101,16 +103,13 @@ final class Replay {
 
   private void startCheckpoint(Record record) {
     finishCheckpoint();
-    starting = !started;
-    started = true;
-    checkpointGroups = record.index();
+    inFirstCheckpoint = !sawCheckpoint;
+    sawCheckpoint = true;
+    expectedGroups = record.index();
     checkpointed.clear();
-    if (!starting && checkpointGroups != groups.size()) {
+    if (!inFirstCheckpoint && expectedGroups != groups.size()) {
       throw new IllegalArgumentException(
-          "the checkpoint counts "
-              + checkpointGroups
-              + " groups, the log holds "
-              + groups.keySet());
+          "the checkpoint counts " + expectedGroups + " groups, the log holds " + groups.keySet());
     }
   }
 
@@ -122,9 +121,9 @@ final class Replay {
         new SnapshotMeta(
             record.index(), record.term(), (int) record.stamp(), MembershipCodec.decode(payload));
     if (!checkpointed.add(record.group())) {
-      throw new IllegalArgumentException("the group stands twice in the checkpoint");
+      throw new IllegalArgumentException("the group appears twice in the checkpoint");
     }
-    if (starting) {
+    if (inFirstCheckpoint) {
       GroupState group = new GroupState(record.group(), base);
       group.setHardState(hardState);
       while (group.lastIndex() < lastIndex) {
@@ -155,10 +154,10 @@ final class Replay {
 
   /** Checks that the last checkpoint is complete. */
   void finishCheckpoint() {
-    if (checkpointed.size() != checkpointGroups) {
+    if (checkpointed.size() != expectedGroups) {
       throw new IllegalArgumentException(
           "the checkpoint before counts "
-              + checkpointGroups
+              + expectedGroups
               + " groups and holds "
               + checkpointed.size());
     }

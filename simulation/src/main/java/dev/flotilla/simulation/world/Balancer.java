@@ -38,7 +38,7 @@ public final class Balancer {
     }
 
     @Override
-    public void want(Map<Integer, String> addresses) {
+    public void setAddresses(Map<Integer, String> addresses) {
       addresses.forEach((node, address) -> {
         if (!address.equals(Topology.address(node))) {
           throw new Violation(

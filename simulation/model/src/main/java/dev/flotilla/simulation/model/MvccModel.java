@@ -29,8 +29,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store as a reader of its contract would write it: a complete copy of the keyspace for every
- * revision, no engine and no limits but one. It does not check transactions.
+ * A reference model of the MVCC store. It keeps a full copy of the keyspace for every revision. Its
+ * only limit is the number of keys that expire per log entry. It does not validate transactions.
  */
 public final class MvccModel {
   private static final long GRACE_MILLIS = 500;
@@ -39,7 +39,7 @@ public final class MvccModel {
     long id;
     long ttlMillis;
     long renewedAt;
-    long lookedAt;
+    long nextCheckAt;
   }
 
   private static final class Refused extends RuntimeException {
@@ -53,15 +53,15 @@ public final class MvccModel {
 
   private final List<NavigableMap<ByteString, KeyValue>> revisions = new ArrayList<>();
 
-  /** By revision, as the copies of the keyspace. */
+  /** Indexed by revision, like {@link #revisions}. */
   private final List<List<Event>> events = new ArrayList<>();
 
   private final Map<Long, Lease> leases = new HashMap<>();
-  private NavigableMap<ByteString, KeyValue> now = empty();
+  private NavigableMap<ByteString, KeyValue> current = empty();
   private List<Event> newEvents = new ArrayList<>();
 
-  /** Leases end with one log entry until so many keys are deleted. */
-  private int step = 1_000;
+  /** One log entry revokes expired leases until it has deleted this many keys. */
+  private int expiryBatchKeys = 1_000;
 
   private long minLeaseSeconds = 2;
   private long keepRevisions;
@@ -89,6 +89,7 @@ public final class MvccModel {
     return compacted;
   }
 
+  /** Starts a log entry: advances the clock, compacts, and revokes expired leases. */
   public void begin(long entryTerm, long stampMillis) {
     clock = Math.max(clock, stampMillis);
     if (entryTerm > term && stampMillis > 0) {
@@ -100,48 +101,49 @@ public final class MvccModel {
     }
     List<Lease> due =
         leases.values().stream()
-            .filter(lease -> lease.lookedAt <= clock)
+            .filter(lease -> lease.nextCheckAt <= clock)
             .sorted(
-                Comparator.<Lease>comparingLong(lease -> lease.lookedAt)
+                Comparator.<Lease>comparingLong(lease -> lease.nextCheckAt)
                     .thenComparing((one, other) -> Long.compareUnsigned(one.id, other.id)))
             .toList();
-    int left = step;
+    int left = expiryBatchKeys;
     for (Lease lease : due) {
       if (left <= 0) {
         return;
       }
-      if (end(lease) <= clock) {
-        left -= end(lease.id);
+      if (expiresAt(lease) <= clock) {
+        left -= revoke(lease.id);
       } else {
-        lease.lookedAt = end(lease);
+        lease.nextCheckAt = expiresAt(lease);
       }
     }
   }
 
-  private long end(Lease lease) {
+  private long expiresAt(Lease lease) {
     return Math.max(lease.renewedAt, termStart) + lease.ttlMillis + GRACE_MILLIS;
   }
 
-  private int end(long id) {
+  /** Deletes a lease and its keys. Returns the number of keys. */
+  private int revoke(long id) {
     leases.remove(id);
-    int keys = now.size();
-    for (KeyValue kv : List.copyOf(now.values())) {
+    int keys = current.size();
+    for (KeyValue kv : List.copyOf(current.values())) {
       if (kv.getLease() == id) {
         delete(kv);
       }
     }
     commit();
-    return keys - now.size();
+    return keys - current.size();
   }
 
-  /** A lease whose time is over is gone, even if others have to end first. */
-  private @Nullable Lease living(long id) {
+  /** Null for an unknown or expired lease, even if it has not been revoked yet. */
+  private @Nullable Lease liveLease(long id) {
     Lease lease = leases.get(id);
-    return lease == null || end(lease) <= clock ? null : lease;
+    return lease == null || expiresAt(lease) <= clock ? null : lease;
   }
 
   private void delete(KeyValue kv) {
-    now.remove(kv.getKey());
+    current.remove(kv.getKey());
     newEvents.add(
         Event.newBuilder()
             .setType(Event.EventType.DELETE)
@@ -153,7 +155,7 @@ public final class MvccModel {
   private void commit() {
     if (!newEvents.isEmpty()) {
       NavigableMap<ByteString, KeyValue> copy = empty();
-      copy.putAll(now);
+      copy.putAll(current);
       revisions.add(copy);
       events.add(newEvents);
       newEvents = new ArrayList<>();
@@ -188,19 +190,19 @@ public final class MvccModel {
           long seconds = Math.max(minLeaseSeconds, command.getGrantLease().getTtlSeconds());
           lease.ttlMillis = seconds * 1_000;
           lease.renewedAt = clock;
-          lease.lookedAt = end(lease);
+          lease.nextCheckAt = expiresAt(lease);
           leases.put(lease.id, lease);
           result.setLease(lease.id).addTtlSeconds(seconds);
         }
         case REVOKE_LEASE -> {
-          if (living(command.getRevokeLease().getId()) == null) {
+          if (liveLease(command.getRevokeLease().getId()) == null) {
             throw new Refused(Status.STATUS_LEASE_NOT_FOUND);
           }
-          end(command.getRevokeLease().getId());
+          revoke(command.getRevokeLease().getId());
         }
         case RENEW_LEASES -> {
           for (long id : command.getRenewLeases().getIdsList()) {
-            Lease lease = living(id);
+            Lease lease = liveLease(id);
             if (lease != null) {
               lease.renewedAt = clock;
             }
@@ -208,15 +210,15 @@ public final class MvccModel {
           }
         }
         case CONFIGURE -> {
-          step = command.getConfigure().getSettings().getStep();
+          expiryBatchKeys = command.getConfigure().getSettings().getStep();
           minLeaseSeconds = command.getConfigure().getSettings().getMinLeaseSeconds();
           keepRevisions = command.getConfigure().getSettings().getKeepRevisions();
         }
         default -> {}
       }
     } catch (Refused e) {
-      now = empty();
-      now.putAll(revisions.getLast());
+      current = empty();
+      current.putAll(revisions.getLast());
       newEvents.clear();
       result.clear().setStatus(e.status);
       if (e.status == Status.STATUS_COMPACTED) {
@@ -250,11 +252,11 @@ public final class MvccModel {
   }
 
   private PutResponse put(PutRequest put) {
-    KeyValue old = now.get(put.getKey());
+    KeyValue old = current.get(put.getKey());
     if (old == null && (put.getIgnoreValue() || put.getIgnoreLease())) {
       throw new Refused(Status.STATUS_KEY_NOT_FOUND);
     }
-    if (put.getLease() != 0 && living(put.getLease()) == null) {
+    if (put.getLease() != 0 && liveLease(put.getLease()) == null) {
       throw new Refused(Status.STATUS_LEASE_NOT_FOUND);
     }
     long revision = revision() + 1;
@@ -267,7 +269,7 @@ public final class MvccModel {
             .setCreateRevision(old == null ? revision : old.getCreateRevision())
             .setModRevision(revision)
             .build();
-    now.put(kv.getKey(), kv);
+    current.put(kv.getKey(), kv);
     Event.Builder event = Event.newBuilder().setKv(kv);
     newEvents.add((old == null ? event : event.setPrevKv(old)).build());
     PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
@@ -275,7 +277,7 @@ public final class MvccModel {
   }
 
   private DeleteRangeResponse delete(DeleteRangeRequest delete) {
-    List<KeyValue> old = within(now, delete.getKey(), delete.getRangeEnd());
+    List<KeyValue> old = within(current, delete.getKey(), delete.getRangeEnd());
     old.forEach(this::delete);
     DeleteRangeResponse.Builder response =
         DeleteRangeResponse.newBuilder().setDeleted(old.size()).setHeader(header());
@@ -291,7 +293,7 @@ public final class MvccModel {
       throw new Refused(Status.STATUS_COMPACTED);
     }
     return range(
-        range, revision <= 0 || revision > revision() ? now : revisions.get((int) revision));
+        range, revision <= 0 || revision > revision() ? current : revisions.get((int) revision));
   }
 
   /** The answer at a revision, also at one that was compacted since. */
