@@ -13,6 +13,7 @@ import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** Connections to the nodes of a cluster file, and to nodes that these report. */
@@ -23,6 +24,8 @@ public final class ClusterConnection implements AutoCloseable {
   private final Network network;
   private final GrpcClusterAdmin admin;
   private final ClusterMonitor monitor;
+  private final Duration timeout;
+  private final AtomicBoolean looked = new AtomicBoolean();
 
   /**
    * @param timeout of one {@link #look}
@@ -31,6 +34,7 @@ public final class ClusterConnection implements AutoCloseable {
    */
   public ClusterConnection(ClusterConfig config, Duration timeout, boolean stateHash) {
     this.config = config;
+    this.timeout = timeout;
     this.credentials = ProcessCredentials.load(config, ProcessCredentials.ADMIN);
     this.network = new Network(1).with(credentials);
     this.admin = new GrpcClusterAdmin(network);
@@ -52,8 +56,19 @@ public final class ClusterConnection implements AutoCloseable {
             .toList());
   }
 
-  /** Requests the status of all nodes in parallel. */
+  /**
+   * Requests the status of all nodes in parallel. If the first look times out, it is repeated: on a
+   * busy machine this process needs all that time to load its classes and connect, and would report
+   * an outage.
+   */
   public ClusterView look() {
+    boolean first = !looked.getAndSet(true);
+    long began = System.nanoTime();
+    ClusterView view = lookOnce();
+    return first && System.nanoTime() - began >= timeout.toNanos() ? lookOnce() : view;
+  }
+
+  private ClusterView lookOnce() {
     return monitor.look(groups, config.grpcAddresses().values()).join();
   }
 

@@ -3,12 +3,14 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.client.Change;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Watch;
+import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,9 +20,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "watch",
     description = {
-      "Prints each change under a prefix of the etcd keyspace, until Ctrl-C.",
-      "It does not show keys written by flotilla set or the HTTP API. To watch those:",
-      "  curl -N 'http://127.0.0.1:8080/v1/kv:watch?prefix=user/'"
+      "Prints each change of the keys that begin with a prefix, until Ctrl-C.",
+      "It watches the etcd keyspace; with --sharded, the keys of flotilla set and the HTTP API."
     },
     footer = {
       "  flotilla watch services/",
@@ -30,6 +31,9 @@ public final class WatchCommand implements Callable<Integer> {
   private static final Duration LOOK = Duration.ofSeconds(5);
 
   @Mixin private ClientOptions options = new ClientOptions();
+
+  @Option(names = "--sharded", description = "Watches the keys of flotilla set and the HTTP API.")
+  private boolean sharded;
 
   @Option(
       names = "--from",
@@ -59,11 +63,14 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (sharded && from != null) {
+      throw CommandFailure.usage(
+          "Sharded keys have no common revision to start from.", "Leave out --from.");
+    }
     try (FlotillaClient client = options.connect()) {
-      Watch watch =
-          from == null ? client.keyspace().watch(prefix) : client.keyspace().watch(prefix, from);
+      Function<Duration, List<Change>> next = open(client);
       for (long printed = 0; count == 0 || printed < count; ) {
-        List<Change> changes = watch.next(LOOK);
+        List<Change> changes = next.apply(LOOK);
         long wanted = count == 0 ? changes.size() : Math.min(count - printed, changes.size());
         changes.stream().limit(wanted).forEach(this::print);
         printed += wanted;
@@ -73,6 +80,15 @@ public final class WatchCommand implements Callable<Integer> {
       }
     }
     return ExitCode.DONE;
+  }
+
+  private Function<Duration, List<Change>> open(FlotillaClient client) {
+    if (sharded) {
+      return client.watch(prefix)::next;
+    }
+    Watch watch =
+        from == null ? client.keyspace().watch(prefix) : client.keyspace().watch(prefix, from);
+    return watch::next;
   }
 
   private void print(Change change) {

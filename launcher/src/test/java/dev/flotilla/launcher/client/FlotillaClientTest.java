@@ -20,6 +20,7 @@ import dev.flotilla.client.shedlock.FlotillaLockProvider;
 import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JvmCluster;
+import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
@@ -46,6 +47,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -94,6 +96,18 @@ class FlotillaClientTest {
 
   private static String balancer() {
     return "http://" + config.balancer().advertise();
+  }
+
+  @Test
+  void theCommandLineWatchesShardedKeys() {
+    CommandRun run = new CommandRun();
+    CompletableFuture<Integer> watching =
+        CompletableFuture.supplyAsync(
+            () -> run.run("watch", "--sharded", "printed/", "--count", "1", "-c", balancer()),
+            Thread::startVirtualThread);
+    Awaitility.await().until(() -> client.put("printed/a", "1") > 0 && watching.isDone());
+    assertThat(watching.join()).as(run.err()).isZero();
+    assertThat(run.out()).contains(" put printed/a 1");
   }
 
   @Test

@@ -112,7 +112,9 @@ final class BatchApi {
    * memory while earlier ones wait for it, the batch would not go on.
    */
   private static KvAnswer whole(Pass batch, Running running, KvAnswer answer) throws IOException {
-    if (!(answer instanceof KvAnswer.Found found && !found.complete() && running.operation() instanceof KvRequest.Get get)) {
+    if (!(answer instanceof KvAnswer.Found found
+        && !found.complete()
+        && running.operation() instanceof KvRequest.Get get)) {
       return answer;
     }
     try {

@@ -84,7 +84,7 @@ paths:
         - name: If-None-Match
           in: header
           description: "`*`: only if the key is absent."
-          schema: {type: string, enum: ["*"]}
+          schema: {type: string, example: "*"}
         - name: ttl
           in: query
           description: "Time to live: a whole number and ms, s, m, h or d. Default: until deleted."
@@ -138,7 +138,7 @@ paths:
           name: include
           in: query
           description: "`value`: the response has the value. Only for `touch` and DELETE."
-          schema: {type: string, enum: [value]}
+          schema: {$ref: "#/components/schemas/Included"}
         - {$ref: "#/components/parameters/IfMatch"}
       responses:
         "200":
@@ -169,7 +169,7 @@ paths:
           description: |
             `linearizable`: sees every write answered before. `lease`: the same by the leader's lease, if leases are
             switched on. `stale`: the state of any replica.
-          schema: {type: string, enum: [linearizable, lease, stale], default: linearizable}
+          schema: {$ref: "#/components/schemas/Consistency"}
         - name: If-None-Match
           in: header
           description: "An ETag. The value is sent only if the key has another revision."
@@ -842,6 +842,8 @@ components:
     Timeout: {description: No answer in time., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     Internal: {description: An error of the balancer or the group., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
   schemas:
+    Consistency: {type: string, enum: [linearizable, lease, stale], default: linearizable}
+    Included: {type: string, enum: [value]}
     Outcome: {type: string, enum: [applied, not_applied, unknown]}
     FormAnswer:
       type: object

@@ -104,7 +104,8 @@ final class KvApiTest {
   @Test
   void updatesThatMakeNoSenseAreRefused() {
     for (String query :
-        List.of("", "?touch=soon", "?touch=1s&ttl=1s", "?touch=1s&add=1", "?touch=1s&include=key")) {
+        List.of(
+            "", "?touch=soon", "?touch=1s&ttl=1s", "?touch=1s&add=1", "?touch=1s&include=key")) {
       assertThat(DOOR.call("POST", "/v1/kv/k" + query, "").statusCode()).as(query).isEqualTo(400);
     }
     assertThat(DOOR.call("POST", "/v1/kv/k?add=1", "", "If-Match", "*").statusCode())
@@ -422,7 +423,8 @@ final class KvApiTest {
     try (Door door = new Door(KV, limits)) {
       door.call("PUT", "/v1/kv/" + prefix + "a", "");
       door.call("PUT", "/v1/kv/" + prefix + "b", "");
-      String range = "/v1/kv?limit=1&prefix=" + prefix + "&start=" + prefix + "a&end=" + prefix + "c";
+      String range =
+          "/v1/kv?limit=1&prefix=" + prefix + "&start=" + prefix + "a&end=" + prefix + "c";
       String page = door.call("GET", range, "").body();
       Matcher cursor = Pattern.compile("\"cursor\":\"([^\"]*)\"").matcher(page);
       assertThat(cursor.find()).isTrue();
