@@ -300,7 +300,9 @@ public abstract sealed class Request<T>
     private final long restoredRevision;
 
     private Put(byte[] key, byte[] value, long ttlMillis, long restoredRevision) {
-      super(new KvRequest.Put(key, value, Precondition.NONE, ttlMillis, restoredRevision), Request::written);
+      super(
+          new KvRequest.Put(key, value, Precondition.NONE, ttlMillis, restoredRevision),
+          Request::written);
       this.restoredRevision = restoredRevision;
       this.key = key;
       this.value = value;

@@ -83,8 +83,7 @@ final class CommandExecutor {
         put.getKey(),
         put.getCondition(),
         put.getValue().size(),
-        (slot, key) ->
-            keySpace.put(slot, key, put));
+        (slot, key) -> keySpace.put(slot, key, put));
   }
 
   private Reply delete(Command command, Delete delete) {

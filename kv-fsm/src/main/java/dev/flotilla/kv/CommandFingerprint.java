@@ -31,8 +31,8 @@ final class CommandFingerprint {
         bytes(hash, put.getKey()).putLong(put.getTtlMillis());
         bytes(condition(hash, put.getCondition()), put.getValue());
         if (put.getRestoredRevision() != 0) {
- hash.putLong(put.getRestoredRevision());
-}
+          hash.putLong(put.getRestoredRevision());
+        }
       }
       case DELETE -> {
         Delete delete = command.getDelete();

@@ -1,11 +1,11 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.proto.kv.v1.Put;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,15 @@ final class KeyValues {
     if (!holds(put.getCondition(), current)) {
       return conditionFailed(current);
     }
-    long revision = write(slot, key, stored, current, put.getValue(), expiresAt(put.getTtlMillis()), put.getRestoredRevision());
+    long revision =
+        write(
+            slot,
+            key,
+            stored,
+            current,
+            put.getValue(),
+            expiresAt(put.getTtlMillis()),
+            put.getRestoredRevision());
     return new Reply.Done(Reply.Done.Code.OK, revision, current != null);
   }
 
@@ -57,7 +65,8 @@ final class KeyValues {
     }
     long expiresAtMillis =
         current == null ? expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
-    long revision = write(slot, key, stored, current, DecimalCounter.toBytes(sum), expiresAtMillis, 0);
+    long revision =
+        write(slot, key, stored, current, DecimalCounter.toBytes(sum), expiresAtMillis, 0);
     return new Reply.Done(Reply.Done.Code.ADDED, revision, current != null, sum);
   }
 
@@ -77,7 +86,8 @@ final class KeyValues {
       @Nullable DataRecord stored,
       @Nullable DataRecord current,
       ByteString value,
-      long expiresAtMillis, long restored) {
+      long expiresAtMillis,
+      long restored) {
     long change = state.nextRevision(slot, restored);
     long revision = restored > (stored == null ? 0 : stored.revision()) ? restored : change;
     long createRevision = current == null ? revision : current.createRevision();

@@ -42,7 +42,8 @@ final class KvCodec {
             Put.newBuilder()
                 .setKey(wrap(put.key()))
                 .setValue(wrap(put.value()))
-                .setTtlMillis(put.ttlMillis()).setRestoredRevision(put.restoredRevision());
+                .setTtlMillis(put.ttlMillis())
+                .setRestoredRevision(put.restoredRevision());
         if (!(put.precondition() instanceof Precondition.None)) {
           message.setCondition(condition(put.precondition()));
         }

@@ -52,7 +52,8 @@ public sealed interface KvRequest {
    * @param ttlMillis 0 = no expiry
    * @param restoredRevision for imports; 0 = the next one
    */
-  record Put(byte[] key, byte[] value, Precondition precondition, long ttlMillis, long restoredRevision)
+  record Put(
+      byte[] key, byte[] value, Precondition precondition, long ttlMillis, long restoredRevision)
       implements KvRequest {
     public Put(byte[] key, byte[] value, Precondition precondition, long ttlMillis) {
       this(key, value, precondition, ttlMillis, 0);
