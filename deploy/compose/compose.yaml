@@ -3,11 +3,10 @@
 #
 #   ../docker/build.sh                                                    # once: the image
 #   docker compose up -d
-#   docker compose exec balancer flotilla init --cluster /etc/flotilla/cluster.yaml      # once in the cluster's life
-#   curl http://127.0.0.1:8080/readyz
+#   docker compose run --rm admin flotilla init --timeout 3m              # once in the cluster's life
+#   docker compose run --rm admin flotilla access enable                  # once: prints root's token
 #
-# Nothing here has authentication or encryption. So ports are open on the loopback address only, and nodes have a network
-# of their own, from which they reach nobody else.
+# All connections use TLS. Ports are open on the loopback address only, and nodes have a network of their own.
 
 name: flotilla
 
@@ -16,6 +15,8 @@ x-service: &service
   # The image is built here. Never pull another one of the same name.
   pull_policy: ${FLOTILLA_PULL_POLICY:-never}
   restart: unless-stopped
+  depends_on: &certificates
+    admin: {condition: service_completed_successfully}
   # Leadership transfer and flush take a few seconds, longer on a busy disk.
   stop_grace_period: 30s
   read_only: true
@@ -41,42 +42,55 @@ x-node: &node
   # its nodes, so nothing may restart them.
 
 services:
+  # Makes the certificates and ends. Also runs the operator's commands.
+  admin:
+    <<: *service
+    restart: "no"
+    depends_on: {}
+    networks: [nodes]
+    mem_limit: 512m
+    entrypoint: [env]
+    command: [bash, /etc/flotilla/certificates.sh]
+    healthcheck: {disable: true}
+    environment: {FLOTILLA_CLUSTER: /etc/flotilla/cluster.yaml, FLOTILLA_TLS_DIRECTORY: /var/lib/flotilla/tls}
+    volumes: ["admin:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls", "monitor:/etc/flotilla-monitor"]
+
   n1:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n1]
-    volumes: ["n1:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n1:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n2:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n2]
-    volumes: ["n2:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n2:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n3:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n3]
-    volumes: ["n3:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n3:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n4:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n4]
-    volumes: ["n4:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n4:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n5:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n5]
-    volumes: ["n5:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n5:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n6:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n6]
-    volumes: ["n6:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n6:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n7:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n7]
-    volumes: ["n7:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n7:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n8:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n8]
-    volumes: ["n8:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n8:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
   n9:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n9]
-    volumes: ["n9:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["n9:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
 
   balancer:
     <<: *service
@@ -87,7 +101,7 @@ services:
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:${FLOTILLA_PORT:-8080}:8080"
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:${FLOTILLA_ETCD_PORT:-2379}:2379" # for etcd's clients
     # For log files only.
-    volumes: ["balancer:/var/lib/flotilla", "./config:/etc/flotilla:ro"]
+    volumes: ["balancer:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
     # Healthy when every group has a leader, so `up --wait` returns when the cluster works.
     healthcheck:
       test: [CMD, /opt/flotilla/probe, "8080", /readyz]
@@ -100,6 +114,7 @@ services:
     profiles: [observability]
     image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
     networks: [nodes, default]
+    depends_on: *certificates
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
@@ -112,6 +127,7 @@ services:
     ports: ["127.0.0.1:${PROMETHEUS_PORT:-9090}:9090"]
     volumes:
       - prometheus:/prometheus
+      - monitor:/etc/flotilla-monitor:ro
       - ../prometheus/prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ../prometheus/rules:/etc/prometheus/rules:ro
     logging: *logging
@@ -147,6 +163,9 @@ networks:
   nodes: {internal: true}
 
 volumes:
+  admin:
+  tls:
+  monitor:
   n1:
   n2:
   n3:

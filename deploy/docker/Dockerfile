@@ -18,8 +18,8 @@ LABEL org.opencontainers.image.title="Flotilla" \
 # A minimal base image has no useradd. Volumes belong to this user number, so it must not change.
 RUN echo 'flotilla:x:10001:10001:Flotilla:/var/lib/flotilla:/usr/sbin/nologin' >> /etc/passwd && \
     echo 'flotilla:x:10001:' >> /etc/group && \
-    mkdir -p /etc/flotilla /var/lib/flotilla && \
-    chown 10001:10001 /var/lib/flotilla && \
+    mkdir -p /etc/flotilla /etc/flotilla-tls /etc/flotilla-monitor /var/lib/flotilla && \
+    chown 10001:10001 /etc/flotilla-tls /etc/flotilla-monitor /var/lib/flotilla && \
     ln -s /opt/flotilla/flotilla /usr/local/bin/flotilla
 
 # LICENSE makes this step valid without jdk/. The flotilla script looks for Java in JAVA_HOME, on the PATH, and in /opt/jdk.

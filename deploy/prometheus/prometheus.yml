@@ -23,6 +23,11 @@ scrape_configs:
   # The rules expect these two job names. Add no target label named node, group or peer: the metrics have these labels, and
   # Prometheus would rename them.
   - job_name: flotilla-node
+    scheme: https
+    tls_config: &certificate
+      ca_file: /etc/flotilla-monitor/ca.crt
+      cert_file: /etc/flotilla-monitor/monitor-prometheus.crt
+      key_file: /etc/flotilla-monitor/monitor-prometheus.key
     static_configs:
       - targets:
           - n1:8081
@@ -36,6 +41,8 @@ scrape_configs:
           - n9:8081
 
   - job_name: flotilla-balancer
+    scheme: https
+    tls_config: *certificate
     static_configs:
       - targets:
           - balancer:8080

@@ -5,10 +5,8 @@
 cluster: compose
 data-dir: /var/lib/flotilla
 
-# No certificates: the ports are published on this machine's loopback address only, and the nodes have a network of their
-# own. Before you publish ports elsewhere, replace both lines by tls, as in docs/security.md.
-admin: any
-insecure: true
+# certificates.sh puts them there.
+tls: /etc/flotilla-tls
 
 groups:
   - {name: g1, nodes: [n1, n2, n3]}

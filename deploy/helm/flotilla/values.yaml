@@ -34,14 +34,15 @@ timings: {}
 limits: {}
 reads: {}
 
-# Without one of these nothing is encrypted, and only the network policy keeps strangers away: docs/security.md. Choose
-# before the first installation; a running cluster needs a restart of all pods at once.
+# Certificates come from cert-manager if it is installed, otherwise from a Secret that you make once: docs/security.md.
+# Choose before the first installation; a running cluster needs a restart of all pods at once.
 tls:
-  # cert-manager, which must be installed, makes and renews the certificates.
+  # Use cert-manager without looking for it, as helm template cannot.
   certManager: false
-  # A Secret with ca.crt, ca.crl and the files of every node, balancer and monitor-prometheus, as flotilla cert create makes
-  # them.
+  # Use this Secret: ca.crt, ca.crl and the files of every node, balancer and monitor-prometheus, from flotilla cert create.
   secret: ""
+  # No encryption and no authentication. Only the network policy protects the cluster.
+  insecure: false
 
 clusterDomain: cluster.local
 

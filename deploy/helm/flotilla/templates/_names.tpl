@@ -47,11 +47,30 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- default (printf "%s-%s" .Release.Name .Release.Namespace | trunc 63 | trimSuffix "-") .Values.clusterId -}}
 {{- end -}}
 
+{{/* Where certificates come from: certManager, secret or none. A Secret in use stays in use when cert-manager comes later. */}}
+{{- define "flotilla.tlsSource" -}}
+{{- $tls := .Values.tls -}}
+{{- if and $tls.secret $tls.certManager -}}
+{{- fail "tls: set secret or certManager, not both" -}}
+{{- else if $tls.secret -}}
+secret
+{{- else if $tls.certManager -}}
+certManager
+{{- else if $tls.insecure -}}
+none
+{{- else if and (.Capabilities.APIVersions.Has "cert-manager.io/v1") (not (lookup "v1" "Secret" .Release.Namespace (printf "%s-tls" (include "flotilla.fullname" .)))) -}}
+certManager
+{{- else -}}
+secret
+{{- end -}}
+{{- end -}}
+
 {{/* The Secret with the certificates of a component; empty without TLS. */}}
 {{- define "flotilla.tlsSecret" -}}
-{{- if .root.Values.tls.secret -}}
-{{- .root.Values.tls.secret -}}
-{{- else if .root.Values.tls.certManager -}}
+{{- $source := include "flotilla.tlsSource" .root -}}
+{{- if eq $source "secret" -}}
+{{- default (printf "%s-tls" (include "flotilla.fullname" .root)) .root.Values.tls.secret -}}
+{{- else if eq $source "certManager" -}}
 {{- printf "%s-%s-tls" (include "flotilla.fullname" .root) .component -}}
 {{- end -}}
 {{- end -}}

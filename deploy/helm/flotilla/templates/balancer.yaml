@@ -64,6 +64,11 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [balancer, --cluster, /etc/flotilla/cluster.yaml]
           env:
+            {{- if eq (include "flotilla.tlsSource" .) "secret" }}
+            # Also for commands in this pod: the operator's certificate is not in the Secret.
+            - {name: FLOTILLA_TLS_CERTIFICATE, value: /etc/flotilla-tls/balancer.crt}
+            - {name: FLOTILLA_TLS_KEY, value: /etc/flotilla-tls/balancer.key}
+            {{- end }}
             - name: FLOTILLA_LOG_LEVEL
               value: {{ .Values.balancer.logLevel }}
             - name: FLOTILLA_JAVA_OPTS

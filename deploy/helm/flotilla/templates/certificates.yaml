@@ -1,7 +1,4 @@
-{{- if .Values.tls.certManager }}
-{{- if .Values.tls.secret }}
-{{- fail "tls: set secret or certManager, not both" }}
-{{- end }}
+{{- if eq (include "flotilla.tlsSource" .) "certManager" }}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}
 {{- $cluster := include "flotilla.clusterId" . }}

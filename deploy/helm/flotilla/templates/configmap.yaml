@@ -14,9 +14,9 @@ data:
     cluster: {{ include "flotilla.clusterId" . | quote }}
     data-dir: /var/lib/flotilla
 
-    {{- if .Values.tls.secret }}
+    {{- if eq (include "flotilla.tlsSource" .) "secret" }}
     tls: /etc/flotilla-tls
-    {{- else if .Values.tls.certManager }}
+    {{- else if eq (include "flotilla.tlsSource" .) "certManager" }}
     tls:
       ca: /etc/flotilla-tls/ca.crt
       certificate: /etc/flotilla-tls/tls.crt

@@ -26,7 +26,7 @@ spec:
       interval: {{ $monitor.interval }}
       scrapeTimeout: {{ $monitor.scrapeTimeout }}
       {{- with include "flotilla.tlsSecret" (dict "root" $root "component" "monitor") }}
-      {{- $file := ternary "tls" "monitor-prometheus" $root.Values.tls.certManager }}
+      {{- $file := ternary "tls" "monitor-prometheus" (eq (include "flotilla.tlsSource" $root) "certManager") }}
       scheme: https
       tlsConfig:
         # Prometheus calls pods by address. Every certificate of a server has this name too.

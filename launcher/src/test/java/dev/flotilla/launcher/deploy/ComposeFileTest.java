@@ -66,6 +66,16 @@ class ComposeFileTest {
   }
 
   @Test
+  void allServersHaveCertificatesAndNoneHasTheAuthoritysKey() throws IOException {
+    String mount = "tls:" + cluster().security().tls().directory() + ":ro";
+    services().forEach((name, service) -> {
+      List<String> volumes = list(service.path("volumes"));
+      assertThat(volumes.contains(mount)).as(name).isEqualTo(name.matches("n[0-9]|balancer"));
+      assertThat(volumes.stream().anyMatch(volume -> volume.startsWith("admin:"))).as(name).isEqualTo(name.equals("admin"));
+    });
+  }
+
+  @Test
   void noServiceMayDoMoreThanItNeeds() throws IOException {
     services()
         .forEach((name, service) -> {
@@ -84,7 +94,7 @@ class ComposeFileTest {
   }
 
   @Test
-  void onlyBalancerAndPrometheusReachNodes() throws IOException {
+  void onlyBalancerOperatorAndPrometheusReachNodes() throws IOException {
     assertThat(
             read(COMPOSE.resolve("compose.yaml"))
                 .path("networks")
@@ -92,7 +102,7 @@ class ComposeFileTest {
                 .path("internal")
                 .asBoolean(false))
         .isTrue();
-    Set<String> nodes = new TreeSet<>();
+    Set<String> nodes = new TreeSet<>(Set.of("admin"));
     cluster().nodes().forEach(node -> nodes.add(node.name()));
     services()
         .forEach((name, service) ->

@@ -298,9 +298,15 @@ class HelmChartTest {
   }
 
   @Test
+  void theChartIsSecureUnlessToldOtherwise() throws IOException {
+    Manifests manifests = render(DEFAULTS);
+    assertThat(cluster(manifests).security().tls()).isNotNull();
+    assertThat(manifests.workloads()).allMatch(workload -> workload.toString().contains("\"secretName\":\"flotilla-tls\""));
+    assertThat(cluster(render("tls: {insecure: true}")).isInsecure()).isTrue();
+  }
+
+  @Test
   void aSecretWithCertificatesTurnsTlsOnEverywhere() throws IOException {
-    Manifests open = render(DEFAULTS);
-    assertThat(cluster(open).isInsecure()).isTrue();
     Manifests manifests =
         render("{tls: {secret: certs}, metrics: {serviceMonitor: {enabled: true}}}");
     ClusterConfig.Tls tls = cluster(manifests).security().tls();

@@ -139,9 +139,9 @@ class ObservabilityIT {
 
   @Test
   void configurationsAreValid() throws IOException, InterruptedException {
-    for (String name : List.of("prometheus.yml", "prometheus-local.yml")) {
-      assertPasses(List.of("check", "config", RuleFiles.FOLDER.resolve(name).toString()));
-    }
+    assertPasses(List.of("check", "config", RuleFiles.FOLDER.resolve("prometheus-local.yml").toString()));
+    // Its certificates exist in the container only.
+    assertPasses(List.of("check", "config", "--syntax-only", RuleFiles.FOLDER.resolve("prometheus.yml").toString()));
   }
 
   @Test

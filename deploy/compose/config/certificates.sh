@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# Makes the certificates that are missing, and passes on those of servers and of Prometheus. ca.key and admin.key stay here.
+set -euo pipefail
+
+flotilla cert create
+flotilla cert create monitor/prometheus
+cd "$FLOTILLA_TLS_DIRECTORY"
+cp -p ca.cr? n[0-9]* balancer.* /etc/flotilla-tls
+install -m 644 ca.crt monitor-prometheus.* /etc/flotilla-monitor # Prometheus runs as another user
