@@ -27,6 +27,7 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.ReplyBatch;
+import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.raft.v1.Hello;
@@ -192,15 +193,21 @@ class SecureClusterTest {
   }
 
   private static ManagedChannel channel(Network as) {
-    return as.channelBuilder(
-            NodeAddress.parse(config.node(1).grpc().advertise().toString()), as.nextLoop())
-        .build();
+    return channel(as, config.node(1).grpc().advertise());
+  }
+
+  private static ManagedChannel channel(Network as, HostPort address) {
+    return as.channelBuilder(NodeAddress.parse(address.toString()), as.nextLoop()).build();
   }
 
   /** How a call with an empty message ends; OK when an answer comes. */
   private static <Q, A> Status call(Credentials caller, MethodDescriptor<Q, A> method)
       throws Exception {
-    ManagedChannel channel = channel(network.with(caller));
+    return call(channel(network.with(caller)), method);
+  }
+
+  private static <Q, A> Status call(ManagedChannel channel, MethodDescriptor<Q, A> method)
+      throws Exception {
     try {
       CompletableFuture<Status> end = new CompletableFuture<>();
       ClientCall<Q, A> call =
@@ -445,6 +452,24 @@ class SecureClusterTest {
             assertThat(answer.body()).contains("this port speaks https");
           }
         }
+      }
+    }
+  }
+
+  /** Whoever enables access gets root's token. */
+  @Test
+  void onlyAnOperatorsCertificateAdministersBeforeAccessIsEnabled() throws Exception {
+    URI access = URI.create("https://" + config.balancer().advertise() + "/api/access");
+    HostPort etcd = Objects.requireNonNull(config.balancer().etcd()).advertise();
+    for (Role role : List.of(Role.USER, Role.CLIENT, Role.ADMIN)) {
+      try (Credentials caller =
+              holder(new CertificateIdentity(config.clusterId(), role, "root"), YEAR);
+          HttpClient web = HttpClient.newBuilder().sslContext(caller.sslContext()).build()) {
+        assertThat(status(web, HttpRequest.newBuilder(access)))
+            .isEqualTo(role == Role.ADMIN ? 200 : 403);
+        assertThat(
+                call(channel(network.with(caller), etcd), AuthGrpc.getUserListMethod()).getCode())
+            .isEqualTo(role == Role.ADMIN ? Status.Code.OK : Status.Code.PERMISSION_DENIED);
       }
     }
   }

@@ -79,11 +79,9 @@ public final class Admission implements ServerInterceptor {
     Optional<Principal> principal =
         token != null
             ? gate.access().identify(rules, token)
-            : rules.isOpen()
-                ? Optional.empty()
-                : Optional.ofNullable(
-                    CertificateCheck.principal(
-                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
+            : Optional.ofNullable(
+                CertificateCheck.principal(
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
     Caller caller = gate.connect(name(call), principal.orElse(null));
     StatusRuntimeException refusal = null;
     if (token != null && principal.isEmpty()) {
@@ -113,7 +111,8 @@ public final class Admission implements ServerInterceptor {
     try {
       ServerCall.Listener<Q> service =
           Contexts.interceptCall(Context.current().withValue(PASS, pass), call, headers, next);
-      return new Admitted<>(service, call, waits ? null : pass, end);
+      boolean oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
+      return new Admitted<>(service, call, oneRequest ? pass : null, end);
     } catch (RuntimeException e) {
       end.run(); // gRPC ends the call, and there is no listener to tell
       throw e;

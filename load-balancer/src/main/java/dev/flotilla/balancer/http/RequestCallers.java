@@ -29,7 +29,7 @@ final class RequestCallers {
   private Caller last;
   private @Nullable String lastForwarded;
   private @Nullable String lastCredentials;
-  private AccessRules lastRules = AccessRules.OPEN;
+  private @Nullable AccessRules lastRules;
 
   /**
    * @param proxies IP addresses whose {@code X-Forwarded-For} names the caller
@@ -86,10 +86,7 @@ final class RequestCallers {
 
   private Caller connect(
       AccessRules rules, @Nullable String forwarded, @Nullable String credentials) {
-    Principal principal =
-        credentials != null
-            ? identify(rules, credentials)
-            : rules.isOpen() ? null : certificate.get();
+    Principal principal = credentials != null ? identify(rules, credentials) : certificate.get();
     if (forwarded == null && principal == null) {
       return connection;
     }

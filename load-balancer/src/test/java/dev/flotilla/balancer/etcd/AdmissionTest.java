@@ -8,6 +8,8 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
+import dev.flotilla.proto.etcd.v3.LockGrpc;
+import dev.flotilla.proto.etcd.v3.LockRequest;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.PutResponse;
@@ -75,6 +77,16 @@ final class AdmissionTest {
     assertThat(call.status).isEqualTo(Admission.REFUSED);
     assertThat(received).isEmpty();
     running.onComplete();
+    assertThat(gate.memoryBytes()).isZero();
+  }
+
+  @Test
+  void theRequestOfWhoWaitsForALockTakesItsCallersMemory() {
+    ServerCall.Listener<LockRequest> waiting = start(new Call<>(LockGrpc.getLockMethod()));
+    waiting.onMessage(
+        LockRequest.newBuilder().setName(ByteString.copyFrom(new byte[1 << 20])).build());
+    assertThat(gate.memoryBytes()).isGreaterThan(1 << 20);
+    waiting.onCancel();
     assertThat(gate.memoryBytes()).isZero();
   }
 
