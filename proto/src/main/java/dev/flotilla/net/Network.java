@@ -226,6 +226,7 @@ public final class Network implements AutoCloseable {
             .channelFactory(this::newServerChannel)
             .directExecutor()
             .addStreamTracerFactory(partialMessages)
+            .intercept(partialMessages)
             .maxInboundMessageSize(MAX_SERVER_INBOUND_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CONNECTION_CALLS)
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)

@@ -1,10 +1,16 @@
 package dev.flotilla.net;
 
 import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,12 +25,16 @@ import org.slf4j.LoggerFactory;
  * Limits the memory for messages of which a part has arrived, of all calls together. When it is
  * full, the connection whose message began first is closed: it is the slowest, or its sender keeps
  * the rest back on purpose.
+ *
+ * <p>gRPC keeps the only request of a call until the sender half-closes, so it counts until then.
  */
-final class PartialMessages extends ServerStreamTracer.Factory {
+final class PartialMessages extends ServerStreamTracer.Factory implements ServerInterceptor {
   private static final Logger log = LoggerFactory.getLogger(PartialMessages.class);
 
-  /** Smaller messages are limited by the number of calls, and cost no bookkeeping. */
-  private static final int SMALL_BYTES = 64 << 10;
+  /** Smaller messages cost no bookkeeping. Only the number of calls limits them: some 50,000. */
+  private static final int SMALL_BYTES = 1 << 10;
+
+  private static final Context.Key<Call> CALL = Context.key("flotilla-partial-message");
 
   private final long maxBytes;
   private final LongSupplier nanoTime;
@@ -56,15 +66,35 @@ final class PartialMessages extends ServerStreamTracer.Factory {
     return new Call();
   }
 
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    Call counted = Objects.requireNonNull(CALL.get());
+    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+      @Override
+      public void onHalfClose() {
+        counted.release();
+        super.onHalfClose();
+      }
+    };
+  }
+
   /** The transport calls it from one thread at a time. */
   private final class Call extends ServerStreamTracer {
     private volatile @Nullable Attributes connection;
     private volatile long sinceNanos;
     private long bytes;
+    private boolean oneRequest;
+
+    @Override
+    public Context filterContext(Context context) {
+      return context.withValue(CALL, this);
+    }
 
     @Override
     public void serverCallStarted(ServerCallInfo<?, ?> call) {
       connection = call.getAttributes();
+      oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
     }
 
     @Override
@@ -79,14 +109,16 @@ final class PartialMessages extends ServerStreamTracer.Factory {
         large.add(this);
         before = 0;
       }
-      if (heldBytes.addAndGet(bytes - before) > maxBytes) {
+      if (heldBytes.addAndGet(bytes - before) > maxBytes && ending.get() == null) {
         disconnectSlowest();
       }
     }
 
     @Override
     public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
-      release();
+      if (!oneRequest) {
+        release();
+      }
     }
 
     @Override
