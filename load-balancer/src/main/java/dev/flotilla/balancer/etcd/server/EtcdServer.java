@@ -86,7 +86,7 @@ public final class EtcdServer implements AutoCloseable {
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
             .intercept(new Admission(gate))
             .intercept(new CallerCertificate(gate.access())); // runs first
-    services.forEach(builder::addService);
+    services.stream().map(SmallRequests::limit).forEach(builder::addService);
     try {
       return new EtcdServer(builder.build().start(), http, options.drain());
     } catch (IOException e) {

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
@@ -8,6 +9,8 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.proto.etcd.v3.AuthGrpc;
+import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.LockGrpc;
 import dev.flotilla.proto.etcd.v3.LockRequest;
@@ -54,6 +57,22 @@ final class EtcdServerTest {
               .getKvs(0)
               .getValue();
       assertThat(value.toStringUtf8()).isEqualTo("bar");
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void whoeverHasNotLoggedInSendsSmallRequestsOnly() {
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", etcd.port()).usePlaintext().build();
+    try {
+      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel).withCompression("gzip");
+      AuthenticateRequest.Builder request = AuthenticateRequest.newBuilder();
+      assertThatThrownBy(() -> auth.authenticate(request.setPassword("x".repeat(8_000)).build()))
+          .hasMessageContaining("authentication is not enabled");
+      assertThatThrownBy(() -> auth.authenticate(request.setPassword("x".repeat(20_000)).build()))
+          .hasMessageStartingWith("UNKNOWN"); // as gRPC ends each call that it cannot parse
     } finally {
       channel.shutdownNow();
     }

@@ -1,0 +1,63 @@
+package dev.flotilla.balancer.etcd.server;
+
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.etcd.MethodLevels;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+
+/**
+ * Limits the requests of methods that need no log-in, before they are parsed. Two kilobytes of gzip
+ * can hold a million fields, and each becomes an object.
+ */
+record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
+    implements MethodDescriptor.Marshaller<Q> {
+  private static final int MAX_BYTES = 16 << 10;
+
+  static ServerServiceDefinition limit(ServerServiceDefinition service) {
+    ServerServiceDefinition.Builder limited =
+        ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
+    service.getMethods().forEach(method -> limited.addMethod(limit(method)));
+    return limited.build();
+  }
+
+  private static <Q, A> ServerMethodDefinition<Q, A> limit(
+      ServerMethodDefinition<Q, A> definition) {
+    MethodDescriptor<Q, A> method = definition.getMethodDescriptor();
+    return MethodLevels.of(method) == Level.ANYONE
+        ? ServerMethodDefinition.create(
+            method.toBuilder()
+                .setRequestMarshaller(new SmallRequests<>(method.getRequestMarshaller()))
+                .build(),
+            definition.getServerCallHandler())
+        : definition;
+  }
+
+  @Override
+  public InputStream stream(Q request) {
+    return parser.stream(request);
+  }
+
+  @Override
+  public Q parse(InputStream request) {
+    byte[] bytes;
+    try {
+      bytes = request.readNBytes(MAX_BYTES + 1);
+    } catch (IOException e) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription("the request cannot be decompressed")
+          .withCause(e)
+          .asRuntimeException();
+    }
+    if (bytes.length > MAX_BYTES) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription("etcdserver: request is too large")
+          .asRuntimeException();
+    }
+    return parser.parse(new ByteArrayInputStream(bytes));
+  }
+}
