@@ -1,5 +1,7 @@
 package dev.flotilla.raft.transport;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClientGrpc;
@@ -13,7 +15,9 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.range.KeyInterval;
 import io.grpc.Attributes;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -25,6 +29,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves client streams. It passes commands and queries to the node and refuses the rest. */
 final class ClientService extends ClientGrpc.ClientImplBase {
+  private static final KeyInterval LAYOUT_KEYS =
+      KeyInterval.ofPrefix(ByteString.copyFromUtf8("layout/"));
+
+  /** Clients read this absent key to wait for the next revision. */
+  private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
+
   private final ClusterLayout layout;
   private final NodeHandler node;
   private final Network network;
@@ -152,9 +162,12 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (request.getGroup() <= 0 || !(request.hasCommand() || request.hasQuery())) {
         return "a request names a group and holds a command or a query";
       }
-      return mayConfigure || request.hasQuery() || !controlPlane.contains(request.getGroup())
+      if (mayConfigure || !controlPlane.contains(request.getGroup())) {
+        return null;
+      }
+      return request.hasQuery() && readsLayoutOnly(request.getQuery())
           ? null
-          : "the group meta is changed by nodes, balancers and operators only";
+          : "the group meta is for nodes, balancers and operators; others may read its layout only";
     }
 
     @Override
@@ -166,5 +179,26 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     public void onCompleted() {
       stream.finish();
     }
+  }
+
+  /** The group meta also holds the hashes of passwords and tokens. */
+  private static boolean readsLayoutOnly(ByteString bytes) {
+    Query query;
+    try {
+      query = Query.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      return false;
+    }
+    return switch (query.getOpCase()) {
+      case RANGE -> isLayout(query.getRange().getKey(), query.getRange().getRangeEnd());
+      case EVENTS -> isLayout(query.getEvents().getKey(), query.getEvents().getRangeEnd());
+      case STATE, OP_NOT_SET -> true;
+      case TXN, LEASE, LEASES -> false;
+    };
+  }
+
+  private static boolean isLayout(ByteString key, ByteString rangeEnd) {
+    KeyInterval keys = KeyInterval.of(key, rangeEnd);
+    return LAYOUT_KEYS.covers(keys) || keys.equals(NO_KEY);
   }
 }

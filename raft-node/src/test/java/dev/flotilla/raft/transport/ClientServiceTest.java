@@ -14,6 +14,10 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.ReadEvents;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.raft.ClientChannel;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -76,6 +80,14 @@ final class ClientServiceTest {
 
   @Test
   void aProgramsCertificateIsForKeysAndNotForTheControlPlane() throws Exception {
+    send(program(), command(1, DATA), command(2, META), query(3, META));
+
+    assertThat(submitted).extracting(Request::getId).containsExactly(1L, 3L);
+    await().until(() -> !replies.isEmpty());
+    assertThat(replies).extracting(Reply::getId).containsExactly(2L);
+  }
+
+  private Attributes program() throws Exception {
     Certificate certificate =
         CertificateFactory.getInstance("X.509")
             .generateCertificate(
@@ -86,13 +98,39 @@ final class ClientServiceTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {SSLSession.class},
                 (_, _, _) -> new Certificate[] {certificate});
-    Attributes call = Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session).build();
+    return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session).build();
+  }
 
-    send(call, command(1, DATA), command(2, META), query(3, META));
+  /** The group also holds the hashes of passwords and tokens. */
+  @Test
+  void aProgramReadsTheLayoutAndNothingElseOfTheControlPlane() throws Exception {
+    ReadEvents.Builder layout =
+        ReadEvents.newBuilder()
+            .setKey(ByteString.copyFromUtf8("layout/"))
+            .setRangeEnd(ByteString.copyFromUtf8("layout0"));
+    send(
+        program(),
+        ofMeta(1, range("layout/", "layout0")),
+        ofMeta(2, range("\0", "")),
+        ofMeta(3, Query.newBuilder().setEvents(layout)),
+        ofMeta(4, range("access", "")),
+        ofMeta(5, range("\0", "\0")),
+        ofMeta(6, range("layout/", "\0")),
+        ofMeta(7, Query.newBuilder().setEvents(ReadEvents.getDefaultInstance())),
+        ofMeta(8, Query.newBuilder().setTxn(TxnRequest.getDefaultInstance())));
+    assertThat(submitted).extracting(Request::getId).containsExactly(1L, 2L, 3L);
+  }
 
-    assertThat(submitted).extracting(Request::getId).containsExactly(1L, 3L);
-    await().until(() -> !replies.isEmpty());
-    assertThat(replies).extracting(Reply::getId).containsExactly(2L);
+  private static Query.Builder range(String key, String end) {
+    return Query.newBuilder()
+        .setRange(
+            RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setRangeEnd(ByteString.copyFromUtf8(end)));
+  }
+
+  private static Request ofMeta(long id, Query.Builder query) {
+    return query(id, META).toBuilder().setQuery(query.build().toByteString()).build();
   }
 
   @Test
