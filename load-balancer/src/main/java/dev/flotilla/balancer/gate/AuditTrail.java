@@ -37,6 +37,13 @@ public final class AuditTrail implements AutoCloseable {
   /** Of a key that is written down. */
   private static final int MAX_KEY_BYTES = 1 << 10;
 
+  /** Of a transaction, which may have thousands. */
+  private static final int MAX_KEYS = 128;
+
+  // Any user can cause denials. Long ones would push all other lines out of the log's files.
+  private static final int MAX_DENIAL_KEYS = 4;
+  private static final int MAX_DENIAL_BYTES = 128;
+
   /** Which permitted operations are written down. */
   public enum Operations {
     @JsonProperty("none")
@@ -95,7 +102,9 @@ public final class AuditTrail implements AutoCloseable {
    * @param text the operation, or the path
    */
   public void denied(Caller caller, String text, List<ByteString> keys) {
-    denied(caller, withKeys(event("denied", caller.name()).put("text", text), keys));
+    String beginning = text.substring(0, Math.min(text.length(), MAX_DENIAL_BYTES));
+    ObjectNode event = event("denied", caller.name()).put("text", beginning);
+    denied(caller, withKeys(event, keys, MAX_DENIAL_KEYS, MAX_DENIAL_BYTES));
   }
 
   private void denied(Caller caller, ObjectNode event) {
@@ -149,7 +158,8 @@ public final class AuditTrail implements AutoCloseable {
     if (options.required && failing) {
       return false;
     }
-    boolean taken = offer(withKeys(event("operation", caller.name()).put("text", text), keys));
+    ObjectNode event = event("operation", caller.name()).put("text", text);
+    boolean taken = offer(withKeys(event, keys, MAX_KEYS, MAX_KEY_BYTES));
     return taken || !options.required;
   }
 
@@ -166,9 +176,13 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /** Long keys are cut. Keys that are no text are in base64, in a list of their own. */
-  private static ObjectNode withKeys(ObjectNode event, List<ByteString> keys) {
-    for (ByteString whole : keys) {
-      ByteString key = whole.substring(0, Math.min(whole.size(), MAX_KEY_BYTES));
+  private static ObjectNode withKeys(
+      ObjectNode event, List<ByteString> keys, int maxKeys, int maxKeyBytes) {
+    if (keys.size() > maxKeys) {
+      event.put("more_keys", keys.size() - maxKeys);
+    }
+    for (ByteString whole : keys.subList(0, Math.min(keys.size(), maxKeys))) {
+      ByteString key = whole.substring(0, Math.min(whole.size(), maxKeyBytes));
       if (key.isValidUtf8()) {
         list(event, "keys").add(key.toStringUtf8());
       } else {

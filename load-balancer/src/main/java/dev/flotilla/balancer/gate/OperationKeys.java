@@ -12,9 +12,6 @@ import java.util.Locale;
 
 /** What the audit log says of an operation. */
 final class OperationKeys {
-  /** Of a transaction, which may have thousands. */
-  private static final int MAX_KEYS = 128;
-
   private OperationKeys() {}
 
   static List<ByteString> of(KvRequest request) {
@@ -55,7 +52,7 @@ final class OperationKeys {
         add(read.query().getTxn(), keys);
       }
     }
-    return keys.subList(0, Math.min(MAX_KEYS, keys.size()));
+    return keys;
   }
 
   private static void add(TxnRequest txn, List<ByteString> keys) {

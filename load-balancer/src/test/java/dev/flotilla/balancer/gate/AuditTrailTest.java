@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.KvRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -57,6 +58,18 @@ final class AuditTrailTest {
         new AccessControl(new TestAccess()),
         new AuditTrail(options, sink, meters),
         meters);
+  }
+
+  /** The log keeps its newest files only, so long lines would push all others out in seconds. */
+  @Test
+  void aDenialIsShortWhateverWasAskedFor() throws InterruptedException {
+    try (AuditTrail trail = new AuditTrail(AuditTrail.Options.DEFAULT, written::add, meters)) {
+      List<ByteString> keys = Collections.nCopies(200, ByteString.copyFrom(new byte[1_000]));
+      trail.denied(new Caller(new Usage("a"), "a", null), "/".repeat(10_000), keys);
+      assertThat(written.poll(10, TimeUnit.SECONDS))
+          .hasSizeLessThan(4_000)
+          .contains("\"more_keys\":196");
+    }
   }
 
   @Test
