@@ -27,7 +27,7 @@ public final class BalancerApi {
     routes.addAll(new KvApi(calls).routes());
     routes.add(new ListApi(calls).route());
     routes.add(new BatchApi(calls).route());
-    routes.add(new WatchApi(feeds).route());
+    routes.add(new WatchApi(calls, feeds).route());
     routes.add(new RecordApi(calls).route());
     routes.addAll(new StatusApi(service, gate.access(), clusterId, operator, registry).routes());
     routes.addAll(new PlacementApi(calls, clusterId).routes());

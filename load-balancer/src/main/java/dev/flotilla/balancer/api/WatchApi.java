@@ -11,6 +11,7 @@ import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.balancer.watch.KeyWatch;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
@@ -30,9 +31,11 @@ final class WatchApi {
   /** Pause before a client reconnects. */
   private static final String RETRY = "retry: 1000\n\n";
 
+  private final KvCalls calls;
   private final KeyFeeds feeds;
 
-  WatchApi(KeyFeeds feeds) {
+  WatchApi(KvCalls calls, KeyFeeds feeds) {
+    this.calls = calls;
     this.feeds = feeds;
   }
 
@@ -49,8 +52,9 @@ final class WatchApi {
             .map(text ->
                 WatchPosition.parse(text)
                     .orElseThrow(() -> HttpProblem.badRequest("the event id is none of ours")));
-    if (!request.pass().mayRead(range)) {
-      throw HttpProblem.refused(403, "FORBIDDEN", "permission denied");
+    KvAnswer.Failed refused = request.pass().decideWatch(range);
+    if (refused != null) {
+      throw calls.failure(refused);
     }
     if (!request.pass().becomeWaiting()) {
       throw HttpProblem.overloaded(429, "too many watch already");

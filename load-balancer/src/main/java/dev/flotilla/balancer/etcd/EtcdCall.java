@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Pass;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -7,8 +8,10 @@ import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +44,38 @@ record EtcdCall(@Nullable Pass pass, @Nullable Deadline deadline, boolean needsL
 
   boolean mayWrite(KeyInterval keys) {
     return pass == null || pass.mayWrite(keys);
+  }
+
+  /**
+   * Throws unless the client has a right for all these keys of a lease.
+   *
+   * @param right {@link #mayRead} or {@link #mayWrite}
+   */
+  void requireLeased(List<ByteString> keys, Predicate<KeyInterval> right) {
+    for (ByteString key : keys) {
+      if (pass != null && !right.test(KeyInterval.ofKey(key))) {
+        pass.recordDenied("lease", key);
+        throw EtcdErrors.permissionDenied();
+      }
+    }
+  }
+
+  boolean isUser() {
+    return pass == null || pass.isUser();
+  }
+
+  KvAnswer.@Nullable Failed decideWatch(KeyInterval keys) {
+    return pass == null ? null : pass.decideWatch(keys);
+  }
+
+  boolean holdWatch(int bytes) {
+    return pass == null || pass.holdWatch(bytes);
+  }
+
+  void releaseWatch(int bytes) {
+    if (pass != null) {
+      pass.releaseWatch(bytes);
+    }
   }
 
   /** Options for the next request of this call. */

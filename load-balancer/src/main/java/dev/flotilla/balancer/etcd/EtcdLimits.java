@@ -17,9 +17,6 @@ final class EtcdLimits {
   /** Renewals that one stream may have without an answer. */
   static final int MAX_STREAM_RENEWALS = 1_000;
 
-  /** Memory for what the watches of one stream wait for: their keys, and something for each. */
-  static final int MAX_WATCHES_BYTES = 32 << 20;
-
   /** Pause after which a quiet watch that wants progress notifications gets one. */
   static final long PROGRESS_NANOS = 600_000_000_000L;
 

@@ -1,11 +1,12 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.balancer.watch.Watcher;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.net.ReplyBudget;
-import dev.flotilla.proto.etcd.v3.WatchCancelRequest;
 import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.etcd.v3.WatchResponse;
@@ -55,7 +56,6 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
   private final Map<Long, Watch> watches = new HashMap<>();
   private final Runnable progressCheck = this::checkProgress;
   private long nextId;
-  private long usedBytes;
 
   /** Whether the client may not send the next request yet. */
   private boolean requestDue;
@@ -109,10 +109,6 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
       super(interval, request.getPrevKv(), next);
       this.id = id;
       this.request = request;
-    }
-
-    int bytes() {
-      return WATCH_BYTES + request.getSerializedSize();
     }
 
     @Override
@@ -180,17 +176,18 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
 
   @Override
   public void onNext(WatchRequest request) {
-    loop.execute(() -> {
-      switch (request.getRequestUnionCase()) {
-        case CREATE_REQUEST -> create(request.getCreateRequest());
-        case CANCEL_REQUEST -> cancel(request.getCancelRequest());
-        case PROGRESS_REQUEST -> {
-          askProgress();
-          takeNext();
-        }
-        case REQUESTUNION_NOT_SET -> takeNext();
-      }
-    });
+    // A request may have megabytes. Only what is counted waits for the loop.
+    long cancelled = request.getCancelRequest().getWatchId();
+    switch (request.getRequestUnionCase()) {
+      case CREATE_REQUEST -> create(request.getCreateRequest());
+      case CANCEL_REQUEST -> loop.execute(() -> cancel(cancelled));
+      case PROGRESS_REQUEST ->
+          loop.execute(() -> {
+            askProgress();
+            takeNext();
+          });
+      case REQUESTUNION_NOT_SET -> loop.execute(this::takeNext);
+    }
   }
 
   /** The client says no more; its watches go on. */
@@ -210,11 +207,18 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     }
   }
 
-  private void create(WatchCreateRequest request) {
-    withState(now -> {
-      create(request, now);
-      takeNext();
-    });
+  private void create(WatchCreateRequest received) {
+    WatchCreateRequest request =
+        received.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
+    Consumer<MvccAnswer.Read> answer =
+        call.holdWatch(bytes(request))
+            ? now -> create(request, now)
+            : now -> refuse(store.header(now), "too many watches of one caller");
+    loop.execute(() -> withState(answer.andThen(_ -> takeNext())));
+  }
+
+  private static int bytes(WatchCreateRequest request) {
+    return WATCH_BYTES + request.getSerializedSize();
   }
 
   /**
@@ -244,36 +248,46 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     ResponseHeader header = store.header(now);
     ByteString key = request.getKey().isEmpty() ? KeyInterval.UNBOUNDED : request.getKey();
     KeyInterval interval = KeyInterval.of(key, request.getRangeEnd());
-    String refusal = call.mayRead(interval) ? refusal(request, interval) : PERMISSION_DENIED;
+    String refusal = refusal(request, interval);
     if (refusal != null) {
-      client.onNext(
-          WatchResponse.newBuilder()
-              .setHeader(header)
-              .setWatchId(NO_WATCH)
-              .setCreated(true)
-              .setCanceled(true)
-              .setCancelReason(refusal)
-              .build());
+      call.releaseWatch(bytes(request));
+      refuse(header, refusal);
       return;
     }
     long start =
         request.getStartRevision() == 0 ? header.getRevision() + 1 : request.getStartRevision();
     Watch watch = new Watch(id(request), request, interval, start);
     watches.put(watch.id, watch);
-    usedBytes += watch.bytes();
     client.onNext(
         WatchResponse.newBuilder().setHeader(header).setWatchId(watch.id).setCreated(true).build());
     feed.add(watch, now);
   }
 
+  private void refuse(ResponseHeader header, String reason) {
+    client.onNext(
+        WatchResponse.newBuilder()
+            .setHeader(header)
+            .setWatchId(NO_WATCH)
+            .setCreated(true)
+            .setCanceled(true)
+            .setCancelReason(reason)
+            .build());
+  }
+
   private @Nullable String refusal(WatchCreateRequest request, KeyInterval interval) {
+    KvAnswer.Failed refused = call.decideWatch(interval);
+    if (refused != null) {
+      return refused.code() == KvAnswer.FailureCode.FORBIDDEN
+          ? PERMISSION_DENIED
+          : refused.message();
+    }
     if (interval.isEmpty()) {
       return "mvcc: watcher range is empty";
     }
     if (request.getWatchId() != 0 && watches.containsKey(request.getWatchId())) {
       return "mvcc: duplicate watch ID provided on the WatchStream";
     }
-    return usedBytes > EtcdLimits.MAX_WATCHES_BYTES ? "too many watches on one stream" : null;
+    return null;
   }
 
   private long id(WatchCreateRequest request) {
@@ -286,8 +300,8 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     return nextId++;
   }
 
-  private void cancel(WatchCancelRequest request) {
-    Watch watch = watches.get(request.getWatchId());
+  private void cancel(long id) {
+    Watch watch = watches.get(id);
     if (watch != null) {
       cancel(watch, "");
     }
@@ -308,7 +322,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
   private void forget(Watch watch) {
     feed.remove(watch);
     watches.remove(watch.id);
-    usedBytes -= watch.bytes();
+    call.releaseWatch(bytes(watch.request));
   }
 
   /**

@@ -14,6 +14,7 @@ import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.ValueReader;
+import dev.flotilla.range.KeyInterval;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;
@@ -40,6 +41,8 @@ public final class Gate {
   /** Calls that mostly wait, such as watches. Each takes some kilobytes. */
   private static final int MAX_WAITING = 40_000;
 
+  private static final long SWEEP_NANOS = 1_000_000_000L;
+
   final KvService service;
   final ValueReader values;
   final MemoryBudget memory;
@@ -51,8 +54,11 @@ public final class Gate {
   private final AccessControl access;
   private final AuditTrail audit;
 
-  /** Of callers with open connections, by name. Guarded by itself. */
+  /** Of callers with open connections or a rate in use, by name. Guarded by itself. */
   private final Map<String, Usage> usages = new HashMap<>();
+
+  /** When idle usages were last removed. Guarded by {@link #usages}. */
+  private long sweptNanos = System.nanoTime();
 
   /** A gate at which everybody may do everything. */
   public Gate(KvService service, GateLimits limits, MeterRegistry registry) {
@@ -119,9 +125,15 @@ public final class Gate {
   }
 
   public void disconnect(Caller caller) {
+    long now = System.nanoTime();
     synchronized (usages) {
-      if (--caller.usage.connections == 0) {
+      caller.usage.connections--;
+      if (caller.usage.isIdle(now)) {
         usages.remove(caller.usage.name);
+      }
+      if (now - sweptNanos > SWEEP_NANOS) {
+        sweptNanos = now;
+        usages.values().removeIf(usage -> usage.isIdle(now));
       }
     }
   }
@@ -166,6 +178,17 @@ public final class Gate {
             () -> OperationKeys.of(request));
   }
 
+  /** A watch counts against no rate: etcd's clients give up for good a watch that is refused. */
+  KvAnswer.@Nullable Failed authoriseWatch(Caller caller, KeyInterval keys) {
+    AccessRules rules = access.rules();
+    List<ByteString> first = List.of(keys.start());
+    if (!rules.isOpen() && !caller.permissions(rules).mayRead(keys)) {
+      audit.denied(caller, "watch", first);
+      return refused(FailureCode.FORBIDDEN, "permission denied");
+    }
+    return audit.wants(false) ? note(caller, "watch", first) : null;
+  }
+
   private KvAnswer.@Nullable Failed authorise(
       Caller caller,
       AccessRules rules,
@@ -186,7 +209,11 @@ public final class Gate {
             caller.usage.name + " may execute " + perSecond + " operations a second");
       }
     }
-    return !noted || audit.operation(caller, text, keys.get())
+    return noted ? note(caller, text, keys.get()) : null;
+  }
+
+  private KvAnswer.@Nullable Failed note(Caller caller, String text, List<ByteString> keys) {
+    return audit.operation(caller, text, keys)
         ? null
         : refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
   }

@@ -1,12 +1,15 @@
 package dev.flotilla.balancer.gate;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.Level;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KeyWalk;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.range.KeyInterval;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +24,9 @@ public final class Pass implements AutoCloseable {
 
   private static final int UNPACED_BYTES = 1 << 20;
 
+  /** Memory for what the watches of one caller wait for: their keys, and something for each. */
+  private static final int MAX_WATCH_BYTES = 32 << 20;
+
   private final Gate gate;
   private final Caller caller;
 
@@ -30,6 +36,7 @@ public final class Pass implements AutoCloseable {
 
   // Guarded by this: a caller may hang up while its operation still waits for memory.
   private long reservedBytes;
+  private long watchBytes;
   private boolean closed;
 
   /** As what it counts until it is closed. */
@@ -126,6 +133,38 @@ public final class Pass implements AutoCloseable {
     return gate.authorise(caller, request);
   }
 
+  /** Why the caller may not begin to watch these keys; null = it may. */
+  public KvAnswer.@Nullable Failed decideWatch(KeyInterval keys) {
+    return gate.authoriseWatch(caller, keys);
+  }
+
+  /**
+   * Counts the memory of a watch until it is released or the pass closes; false = there is none.
+   */
+  public synchronized boolean holdWatch(long bytes) {
+    if (closed) {
+      return false;
+    }
+    watchBytes += bytes;
+    if (caller.usage.watchBytes.addAndGet(bytes) > MAX_WATCH_BYTES) {
+      releaseWatch(bytes);
+      return false;
+    }
+    return true;
+  }
+
+  public synchronized void releaseWatch(long bytes) {
+    if (!closed) {
+      watchBytes -= bytes;
+      caller.usage.watchBytes.addAndGet(-bytes);
+    }
+  }
+
+  /** False once the user is removed, or what it has logged in with has ended. */
+  public boolean isUser() {
+    return gate.permits(caller, Level.USER);
+  }
+
   /**
    * Whether the caller may read all these keys, also those that do not exist yet. Whoever watches
    * must ask again before each event: the answer changes when somebody loses a right.
@@ -175,6 +214,11 @@ public final class Pass implements AutoCloseable {
     gate.audit().admin(caller, text, result);
   }
 
+  /** As {@link AuditTrail#denied}. */
+  public void recordDenied(String text, ByteString key) {
+    gate.audit().denied(caller, text, List.of(key));
+  }
+
   /** As {@link AuditTrail#logInRefused}. */
   public void recordRefusedLogIn(String reason) {
     gate.audit().logInRefused(caller, reason);
@@ -212,6 +256,7 @@ public final class Pass implements AutoCloseable {
   public void close() {
     long bytes;
     synchronized (this) {
+      releaseWatch(watchBytes);
       closed = true;
       bytes = reservedBytes;
       reservedBytes = 0;

@@ -25,4 +25,10 @@ final class RateLimit {
       }
     }
   }
+
+  /** Whether it would allow as much as a new one. */
+  boolean isIdle(long nowNanos) {
+    long end = busyUntil.get();
+    return end == 0 || end - nowNanos <= 0;
+  }
 }

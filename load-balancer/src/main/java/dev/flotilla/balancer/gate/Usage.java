@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.gate;
 
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** What one user has in flight, or all who have not logged in from one address. */
 final class Usage {
@@ -8,6 +9,7 @@ final class Usage {
   final AtomicInteger operations = new AtomicInteger();
   final AtomicInteger queries = new AtomicInteger();
   final AtomicInteger waiting = new AtomicInteger();
+  final AtomicLong watchBytes = new AtomicLong();
   final RateLimit rate = new RateLimit();
   final RateLimit denials = new RateLimit();
 
@@ -22,5 +24,12 @@ final class Usage {
 
   Usage(String name) {
     this.name = name;
+  }
+
+  /**
+   * Whether it can be forgotten. Its rates outlast connections, or reconnecting would reset them.
+   */
+  boolean isIdle(long nowNanos) {
+    return connections == 0 && rate.isIdle(nowNanos) && denials.isIdle(nowNanos);
   }
 }

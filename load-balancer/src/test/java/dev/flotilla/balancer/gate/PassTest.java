@@ -7,6 +7,7 @@ import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -44,5 +45,22 @@ final class PassTest {
 
   private Caller certified(String role) {
     return gate.connect("somebody", new Principal("p", Set.of(role), ByteString.EMPTY));
+  }
+
+  /** Each gRPC call connects and disconnects, and so may each HTTP request. */
+  @Test
+  void aRateHoldsForTheCallersNextConnection() {
+    long now = System.nanoTime() + TimeUnit.HOURS.toNanos(1); // the test ends before this second
+    Caller user = gate.connect("user");
+    Caller guesser = gate.connect("guesser");
+    Caller quiet = gate.connect("quiet");
+    assertThat(user.usage.rate.tryTake(1, now)).isTrue();
+    assertThat(guesser.usage.denials.tryTake(1, now)).isTrue();
+
+    List.of(user, guesser, quiet).forEach(gate::disconnect);
+
+    assertThat(gate.connect("user").usage.rate.tryTake(1, now)).isFalse();
+    assertThat(gate.connect("guesser").usage.denials.tryTake(1, now)).isFalse();
+    assertThat(gate.connect("quiet").usage).isNotSameAs(quiet.usage);
   }
 }
