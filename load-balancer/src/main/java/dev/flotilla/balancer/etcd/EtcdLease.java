@@ -22,13 +22,10 @@ import dev.flotilla.proto.mvcc.v1.LeasePage;
 import dev.flotilla.proto.mvcc.v1.ListLeases;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
-import dev.flotilla.range.KeyInterval;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Predicate;
 
 /** Leases. */
 final class EtcdLease extends LeaseGrpc.LeaseImplBase {
@@ -68,39 +65,22 @@ final class EtcdLease extends LeaseGrpc.LeaseImplBase {
     RevokeLease revoke = RevokeLease.newBuilder().setId(request.getID()).build();
     EtcdCall call = EtcdCall.current();
     UnaryResponse.send(
-        checkKeys(call, request.getID())
-            .thenCompose(
-                _ -> store.execute(Command.newBuilder().setRevokeLease(revoke).build(), call))
+        store
+            .execute(Command.newBuilder().setRevokeLease(revoke).build(), call)
             .thenApply(
                 answer -> LeaseRevokeResponse.newBuilder().setHeader(store.header(answer)).build()),
         client);
-  }
-
-  /**
-   * Completes when the client may write the lease's keys, which go with it. Whoever attaches
-   * another key meanwhile leaves it to the lease's owner anyway.
-   */
-  private CompletableFuture<?> checkKeys(EtcdCall call, long lease) {
-    if (call.mayWrite(KeyInterval.ALL)) {
-      return CompletableFuture.completedFuture(null);
-    }
-    LeaseTimeToLiveRequest keys =
-        LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build();
-    return describe(call, keys, ByteString.EMPTY, LeaseTimeToLiveResponse.newBuilder())
-        .thenAccept(found -> requireAll(found.getKeysList(), call::mayWrite));
-  }
-
-  private static void requireAll(List<ByteString> keys, Predicate<KeyInterval> permitted) {
-    if (!keys.stream().map(KeyInterval::ofKey).allMatch(permitted)) {
-      throw EtcdErrors.permissionDenied();
-    }
   }
 
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> client) {
     return new KeepAliveStream(
-        renewals, calls, loop, (ServerCallStreamObserver<LeaseKeepAliveResponse>) client);
+        renewals,
+        calls,
+        loop,
+        EtcdCall.current(),
+        (ServerCallStreamObserver<LeaseKeepAliveResponse>) client);
   }
 
   @Override
@@ -114,7 +94,7 @@ final class EtcdLease extends LeaseGrpc.LeaseImplBase {
                 ByteString.EMPTY,
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID()))
             .thenApply(found -> {
-              requireAll(found.getKeysList(), call::mayRead);
+              call.requireLeased(found.getKeysList(), call::mayRead);
               return found.build();
             }),
         client);

@@ -64,23 +64,18 @@ final class EtcdStore implements EventSource {
   }
 
   CompletableFuture<MvccAnswer.Executed> execute(Command command, EtcdCall call) {
-    return execute(command, call, call.options());
+    return authorise(command, call).thenCompose(_ -> execute(command, call.options()));
   }
 
   CompletableFuture<MvccAnswer.Executed> execute(TxnRequest txn, EtcdCall call) {
-    return execute(txn, call, call.options());
+    return execute(Command.newBuilder().setTxn(txn).build(), call);
   }
 
-  CompletableFuture<MvccAnswer.Executed> execute(
-      TxnRequest txn, EtcdCall call, CallOptions options) {
-    return execute(Command.newBuilder().setTxn(txn).build(), call, options);
-  }
-
-  private CompletableFuture<MvccAnswer.Executed> execute(
-      Command command, EtcdCall call, CallOptions options) {
+  /** Completes when the client may execute the command. Nothing has been written if it fails. */
+  CompletableFuture<?> authorise(Command command, EtcdCall call) {
     KvAnswer.Failed refused = call.decide(new MvccRequest.Execute(group, command));
     return refused == null
-        ? execute(command, options)
+        ? LeaseRights.check(this, call, command)
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
   }
 

@@ -15,6 +15,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, Op
   private final LeaseRenewals renewals;
   private final OpenCalls calls;
   private final Executor loop;
+  private final EtcdCall call;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> client;
   private int unanswered;
 
@@ -28,10 +29,12 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, Op
       LeaseRenewals renewals,
       OpenCalls calls,
       Executor loop,
+      EtcdCall call,
       ServerCallStreamObserver<LeaseKeepAliveResponse> client) {
     this.renewals = renewals;
     this.calls = calls;
     this.loop = loop;
+    this.call = call;
     this.client = client;
     client.setOnReadyHandler(() -> loop.execute(this::allowWithheld));
     client.setOnCancelHandler(() -> loop.execute(this::end));
@@ -42,11 +45,14 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, Op
 
   @Override
   public void onNext(LeaseKeepAliveRequest request) {
+    long lease = request.getID();
     loop.execute(() -> {
-      if (!ended) {
+      if (!ended && !call.isUser()) {
+        fail(EtcdErrors.invalidToken().getStatus());
+      } else if (!ended) {
         unanswered++;
         renewals
-            .renew(request.getID())
+            .renew(lease)
             .whenComplete((answer, error) -> {
               if (error != null) {
                 fail(EtcdErrors.statusOf(error));

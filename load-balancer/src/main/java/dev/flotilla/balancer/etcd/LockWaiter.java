@@ -166,12 +166,22 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
       removeKey();
       return;
     }
-    CallerIdentity number = queues.session.begin();
-    if (number == null) {
-      queues.feed.later(() -> write(txn, then)); // too many others are under way
-    } else {
-      write(txn.build(), number, MAX_ATTEMPTS, then);
-    }
+    // Asked once: a right that is lost later must not hide what became of the first attempt.
+    queues
+        .store
+        .authorise(Command.newBuilder().setTxn(txn).build(), call)
+        .whenComplete((_, error) ->
+            queues.loop.execute(() -> {
+              if (ended) {
+                removeKey();
+              } else if (error != null) {
+                recover(EtcdErrors.statusOf(error), this::enter);
+              } else if (queues.session.begin() instanceof CallerIdentity number) {
+                write(txn.build(), number, MAX_ATTEMPTS, then);
+              } else {
+                queues.feed.later(() -> write(txn, then)); // too many others are under way
+              }
+            }));
   }
 
   /**
@@ -184,10 +194,9 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
       int attemptsLeft,
       BiConsumer<TxnResponse, ResponseHeader> then) {
     CallOptions options = new CallOptions(ended ? 0 : call.options().timeoutNanos(), number);
-    // A right that is lost meanwhile must not hide what became of the first attempt.
-    (attemptsLeft == MAX_ATTEMPTS
-            ? queues.store.execute(txn, call, options)
-            : queues.store.execute(txn, options))
+    queues
+        .store
+        .execute(txn, options)
         .whenComplete((answer, error) ->
             queues.loop.execute(() -> {
               Status status = error == null ? Status.OK : EtcdErrors.statusOf(error);

@@ -1,13 +1,17 @@
 package dev.flotilla.balancer.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
+import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
+import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
 import dev.flotilla.proto.etcd.v3.LeaseRevokeRequest;
 import dev.flotilla.proto.etcd.v3.LeaseTimeToLiveRequest;
 import dev.flotilla.proto.etcd.v3.LockGrpc;
@@ -29,13 +33,20 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** What users may do through etcd's API. Everybody here has rights below {@code app/} only. */
 final class EtcdAccessTest {
   private static final TestAccess ACCESS = new TestAccess();
-  private static final TestEtcd ETCD = new TestEtcd(ACCESS);
+  private static final Queue<String> AUDIT = new ConcurrentLinkedQueue<>();
+  private static final TestEtcd ETCD =
+      new TestEtcd(ACCESS, new AuditTrail.Options(AuditTrail.Operations.ALL, false), AUDIT::add);
   private static final String DENIED = "PERMISSION_DENIED etcdserver: permission denied";
 
   @AfterAll
@@ -141,6 +152,104 @@ final class EtcdAccessTest {
                 editor.leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build())))
         .isEqualTo(DENIED);
+  }
+
+  private static long grant(String user) {
+    return LeaseGrpc.newBlockingStub(ETCD.channel)
+        .withInterceptors(token(user))
+        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
+        .getID();
+  }
+
+  /** Its owner could not revoke it any more, and so not give up its locks. */
+  @Test
+  void nobodyAttachesAKeyToTheLeaseOfOthersKeys() {
+    long lease = grant("admin");
+    PutRequest put = put("app/attached").toBuilder().setLease(lease).build();
+    assertThat(outcome(() -> kv("writer").put(put))).isEqualTo("done");
+    kv("admin").put(put("leased").toBuilder().setLease(lease).build());
+
+    TxnRequest inner =
+        TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put)).build();
+    TxnRequest nested =
+        TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(inner)).build();
+    LockRequest lock = LockRequest.newBuilder().setName(key("app/l")).setLease(lease).build();
+    assertThat(outcome(() -> kv("writer").put(put))).isEqualTo(DENIED);
+    assertThat(outcome(() -> kv("writer").txn(nested))).isEqualTo(DENIED);
+    assertThat(
+            outcome(() ->
+                LockGrpc.newBlockingStub(ETCD.channel)
+                    .withInterceptors(token("editor"))
+                    .lock(lock)))
+        .endsWith("permission denied");
+    awaitAudit("denied", "lease", "leased");
+  }
+
+  @Test
+  void aRemovedUserRenewsNoLease() throws InterruptedException {
+    LeaseKeepAliveRequest renewal =
+        LeaseKeepAliveRequest.newBuilder().setID(grant("editor")).build();
+    Received<LeaseKeepAliveRequest, LeaseKeepAliveResponse> received = new Received<>();
+    StreamObserver<LeaseKeepAliveRequest> requests =
+        LeaseGrpc.newStub(ETCD.channel).withInterceptors(token("editor")).leaseKeepAlive(received);
+    requests.onNext(renewal);
+    assertThat(received.next().getTTL()).isPositive();
+
+    ACCESS.set(TestAccess.table().toBuilder().clearUsers().build());
+    try {
+      requests.onNext(renewal);
+      requests.onCompleted();
+      assertThat(received.end().getDescription()).isEqualTo("etcdserver: invalid auth token");
+      assertThat(received.isEmpty()).isTrue();
+    } finally {
+      ACCESS.set(TestAccess.table());
+    }
+  }
+
+  @Test
+  void watchesAreInTheAuditLog() {
+    Received<WatchRequest, WatchResponse> received = new Received<>();
+    StreamObserver<WatchRequest> requests =
+        WatchGrpc.newStub(ETCD.channel).withInterceptors(token("reader")).watch(received);
+    requests.onNext(watch(key("watched"), ByteString.EMPTY));
+    requests.onNext(watch(key("app/watched"), ByteString.EMPTY));
+    awaitAudit("denied", "watch", "watched");
+    awaitAudit("operation", "watch", "app/watched");
+    received.hangUp();
+  }
+
+  private static void awaitAudit(String... words) {
+    await()
+        .until(() ->
+            AUDIT.stream()
+                .anyMatch(
+                    line -> Stream.of(words).allMatch(word -> line.contains('"' + word + '"'))));
+  }
+
+  @Test
+  void theWatchesOfAllStreamsOfACallerHaveOneLimit() throws InterruptedException {
+    WatchRequest large = watch(key("app/" + "x".repeat(3 << 20)), ByteString.EMPTY);
+    List<Received<WatchRequest, WatchResponse>> streams = new ArrayList<>();
+    for (int i = 0; i < 10; i++) {
+      assertThat(refusal("editor", large, streams)).isEmpty();
+    }
+    assertThat(refusal("editor", large, streams)).contains("too many watches");
+    assertThat(refusal("reader", large, streams)).isEmpty();
+    streams.removeFirst().hangUp();
+    await().until(() -> refusal("editor", large, streams).isEmpty());
+    streams.forEach(Received::hangUp);
+  }
+
+  /** Watches on a new stream, which stays open. */
+  private static String refusal(
+      String user, WatchRequest watch, List<Received<WatchRequest, WatchResponse>> streams)
+      throws InterruptedException {
+    streams.add(new Received<>());
+    WatchGrpc.newStub(ETCD.channel)
+        .withInterceptors(token(user))
+        .watch(streams.getLast())
+        .onNext(watch);
+    return streams.getLast().next().getCancelReason();
   }
 
   @Test

@@ -46,13 +46,17 @@ final class TestEtcd implements AutoCloseable {
   }
 
   TestEtcd(AccessSource access) {
+    this(access, AuditTrail.Options.DEFAULT, _ -> {});
+  }
+
+  TestEtcd(AccessSource access, AuditTrail.Options audit, AuditTrail.Sink lines) {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     Gate gate =
         new Gate(
             new NoGroups(),
             GateLimits.defaults(),
             new AccessControl(access),
-            new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, meters),
+            new AuditTrail(audit, lines, meters),
             meters);
     services =
         new EtcdServices(
