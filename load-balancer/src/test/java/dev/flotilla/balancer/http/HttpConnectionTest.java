@@ -78,6 +78,14 @@ final class HttpConnectionTest {
   }
 
   @Test
+  void aChunkedUploadThatStallsHoldsWhatHasArrivedOnly() {
+    send("POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nfffff\r\nx");
+    assertThat(gate.memoryBytes()).isZero();
+    pass(11);
+    assertThat(received()).startsWith("HTTP/1.1 408");
+  }
+
+  @Test
   void aTrickleDoesNotKeepARequestAlive() {
     send(HEAD + "1000\r\n\r\n");
     for (int second = 0; second < 11; second++) {
