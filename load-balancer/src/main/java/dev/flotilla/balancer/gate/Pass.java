@@ -199,8 +199,8 @@ public final class Pass implements AutoCloseable {
   }
 
   /**
-   * Waits for the turn of a batch's next large value. The first MiB of a batch never waits.
-   * Call it on the pass of the batch, from its own thread.
+   * Waits for the turn of a batch's next large value. The first MiB of a batch never waits. Call it
+   * on the pass of the batch, from its own thread.
    */
   public void awaitBulkTurn(int bytes) throws InterruptedException {
     bulkBytes += bytes;

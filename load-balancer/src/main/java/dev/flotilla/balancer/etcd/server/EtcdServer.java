@@ -8,6 +8,8 @@ import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
@@ -80,6 +82,9 @@ public final class EtcdServer implements AutoCloseable {
             .protocolNegotiator(FirstBytes.negotiator(http, tls))
             .handshakeTimeout(FIRST_BYTES_SECONDS, TimeUnit.SECONDS)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+            // No compression, as in etcd: a megabyte of gzip keeps an event loop busy for seconds.
+            .decompressorRegistry(
+                DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
             .maxConcurrentCallsPerConnection(MAX_CONNECTION_CALLS)
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)

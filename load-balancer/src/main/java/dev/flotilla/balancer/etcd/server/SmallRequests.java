@@ -11,8 +11,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Limits the requests of methods that need no log-in, before they are parsed. Two kilobytes of gzip
- * can hold a million fields, and each becomes an object.
+ * Limits the requests of methods that need no log-in, before they are parsed. Two megabytes can
+ * hold a million fields, and each becomes an object.
  */
 record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
     implements MethodDescriptor.Marshaller<Q> {
@@ -49,7 +49,7 @@ record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
       bytes = request.readNBytes(MAX_BYTES + 1);
     } catch (IOException e) {
       throw Status.INVALID_ARGUMENT
-          .withDescription("the request cannot be decompressed")
+          .withDescription("the request cannot be read")
           .withCause(e)
           .asRuntimeException();
     }

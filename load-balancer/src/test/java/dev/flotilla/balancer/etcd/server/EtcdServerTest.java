@@ -67,12 +67,14 @@ final class EtcdServerTest {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", etcd.port()).usePlaintext().build();
     try {
-      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel).withCompression("gzip");
+      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
       AuthenticateRequest.Builder request = AuthenticateRequest.newBuilder();
       assertThatThrownBy(() -> auth.authenticate(request.setPassword("x".repeat(8_000)).build()))
           .hasMessageContaining("authentication is not enabled");
       assertThatThrownBy(() -> auth.authenticate(request.setPassword("x".repeat(20_000)).build()))
           .hasMessageStartingWith("UNKNOWN"); // as gRPC ends each call that it cannot parse
+      assertThatThrownBy(() -> auth.withCompression("gzip").authenticate(request.clear().build()))
+          .hasMessageStartingWith("UNIMPLEMENTED");
     } finally {
       channel.shutdownNow();
     }
