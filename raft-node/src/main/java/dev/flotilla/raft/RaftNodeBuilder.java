@@ -132,7 +132,7 @@ public final class RaftNodeBuilder {
       resources.push(
           NodeServer.start(
               address,
-              ClusterLayout.newBuilder().setClusterId(clusterId).build(),
+              () -> ClusterLayout.newBuilder().setClusterId(clusterId).build(),
               transport,
               started.handler(),
               network,

@@ -3,40 +3,49 @@ package dev.flotilla.client.meta;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.ring.RingGroup;
-import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.discovery.Layout;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;
 import java.security.SecureRandom;
-import java.util.List;
 import java.util.Map;
 
-/** Connections to the group {@code meta} alone, for a process that has no router. */
+/**
+ * Connections to the group {@code meta} and a copy of the layout, for a process without a router.
+ */
 public final class MetaConnection implements AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("meta-timer");
   private final GrpcConnections connections;
   private final MetaStore store;
+  private final String clusterId;
+  private final Router router;
+  private final MetaFollower follower;
 
   /**
-   * @param meta the group {@code meta}, as the cluster file has it
+   * @param first the layout of the cluster file, with the group {@code meta}
    */
-  public MetaConnection(String clusterId, GroupView meta, Network network) {
+  public MetaConnection(Layout first, Network network) {
+    clusterId = first.clusterId();
     connections = new GrpcConnections(Map.of(), NodeClient.Options.of(clusterId), network);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
-    Router router =
+    router =
         new Router(
-            SlotTable.fromRing(List.of(new RingGroup(meta.id(), meta.name(), 1)), 1),
-            List.of(meta),
+            first.slots(),
+            first.groups(),
             connections,
             environment,
             RouterOptions.defaults(),
             RouterEvents.NONE);
-    store = MetaStore.of(List.of(meta), router, environment).orElseThrow();
+    store = MetaStore.of(first.groups(), router, environment).orElseThrow();
+    follower = MetaLayout.follow(router, environment).orElseThrow();
+  }
+
+  /** The newest known layout. It stays while {@code meta} is away. */
+  public Layout layout() {
+    return new Layout(clusterId, router.slots(), router.groups());
   }
 
   public MetaStore store() {
@@ -45,6 +54,7 @@ public final class MetaConnection implements AutoCloseable {
 
   @Override
   public void close() {
+    follower.close();
     connections.close();
     timer.close();
   }

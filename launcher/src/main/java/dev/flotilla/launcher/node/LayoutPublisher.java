@@ -1,11 +1,10 @@
 package dev.flotilla.launcher.node;
 
 import dev.flotilla.client.discovery.Layout;
-import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaLayout;
+import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.net.Backoff;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -26,7 +25,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,12 +41,10 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
   private final Layout layout;
   private final GroupView meta;
   private final RaftNode node;
-  private final Network network;
+  private final MetaStore store;
 
   private final Backoff backoff =
       new Backoff(200_000_000L, 30_000_000_000L, new SplittableRandom());
-
-  private @Nullable MetaConnection connection;
 
   // Guarded by this.
   private final Set<Integer> due = new LinkedHashSet<>();
@@ -62,20 +58,20 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
 
   private boolean closed;
 
-  private LayoutPublisher(int self, Layout layout, GroupView meta, RaftNode node, Network network) {
+  private LayoutPublisher(int self, Layout layout, GroupView meta, RaftNode node, MetaStore store) {
     this.self = self;
     this.layout = layout;
     this.meta = meta;
     this.node = node;
-    this.network = network;
+    this.store = store;
   }
 
   /**
    * @param layout of the cluster file, with the group {@code meta}
    */
-  static LayoutPublisher start(int self, Layout layout, RaftNode node, Network network) {
+  static LayoutPublisher start(int self, Layout layout, RaftNode node, MetaStore store) {
     GroupView meta = layout.groups().stream().filter(GroupView::isMeta).findFirst().orElseThrow();
-    LayoutPublisher publisher = new LayoutPublisher(self, layout, meta, node, network);
+    LayoutPublisher publisher = new LayoutPublisher(self, layout, meta, node, store);
     Thread.ofVirtual().name("n" + self + "-layout").start(publisher::run);
     return publisher;
   }
@@ -108,9 +104,6 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-    if (connection != null) {
-      connection.close();
     }
   }
 
@@ -155,7 +148,9 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
       }
       Members members = CurrentMembers.of(self, found.getFirst());
       if (hasChanged(group) || !isKnownToAll(group, members)) {
-        MetaLayout.change(store().store(), group, members).join();
+        MetaLayout.change(store, group, members)
+            .orTimeout(3 * ANSWER_SECONDS, TimeUnit.SECONDS)
+            .join();
         synchronized (this) {
           changed.add(group);
         }
@@ -199,15 +194,6 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
     }
     return layout.groups().stream()
         .anyMatch(known -> known.id() == group && current.equals(Set.copyOf(known.members())));
-  }
-
-  private MetaConnection store() {
-    MetaConnection open = connection;
-    if (open == null) {
-      open = new MetaConnection(layout.clusterId(), meta, network);
-      connection = open;
-    }
-    return open;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.node;
 
 import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.Version;
@@ -59,6 +60,7 @@ public final class NodeInstance {
   private final RaftNode node;
   private final NodeServer server;
   private final NodeHttp http;
+  private final MetaConnection meta;
   private final LayoutPublisher publisher;
   private final @Nullable Credentials credentials;
 
@@ -68,6 +70,7 @@ public final class NodeInstance {
       RaftNode node,
       NodeServer server,
       NodeHttp http,
+      MetaConnection meta,
       LayoutPublisher publisher,
       @Nullable Credentials credentials) {
     this.self = self;
@@ -75,6 +78,7 @@ public final class NodeInstance {
     this.node = node;
     this.server = server;
     this.http = http;
+    this.meta = meta;
     this.publisher = publisher;
     this.credentials = credentials;
   }
@@ -126,11 +130,12 @@ public final class NodeInstance {
                   .toList(),
               fatal);
       undo.add(node);
+      MetaConnection meta = undo.add(new MetaConnection(layout, network));
       NodeServer server =
           undo.add(
               NodeServer.start(
                   new NodeAddress(self.grpc().listen().host(), self.grpc().listen().port()),
-                  layout.toProto(),
+                  () -> meta.layout().toProto(),
                   transport,
                   node.handler(),
                   network,
@@ -150,7 +155,8 @@ public final class NodeInstance {
                   () -> meters.scrape() + ProcessMeters.scrape(),
                   cuttable,
                   credentials));
-      LayoutPublisher publisher = undo.add(LayoutPublisher.start(self.id(), layout, node, network));
+      LayoutPublisher publisher =
+          undo.add(LayoutPublisher.start(self.id(), layout, node, meta.store()));
       node.events().follow(new AuditLog(self.name()).andThen(publisher));
       node.events().tell(EventKind.EVENT_KIND_STARTED, configuration(config, self));
       undo.forget();
@@ -160,7 +166,7 @@ public final class NodeInstance {
           self.grpc().listen(),
           self.http().listen(),
           self.directory());
-      return new NodeInstance(self, lock, node, server, http, publisher, credentials);
+      return new NodeInstance(self, lock, node, server, http, meta, publisher, credentials);
     }
   }
 
@@ -315,6 +321,7 @@ public final class NodeInstance {
             self.name() + " transfers its leaderships, flushes and stops");
     http.close();
     publisher.close();
+    meta.close();
     node.shutdown(timeoutMillis);
     server.close();
     if (credentials != null) {

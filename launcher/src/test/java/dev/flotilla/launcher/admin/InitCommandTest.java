@@ -10,7 +10,6 @@ import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.meta.MetaStore;
-import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.cluster.ClusterConnection;
@@ -24,9 +23,13 @@ import dev.flotilla.launcher.node.RingSlots;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -38,6 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -151,13 +155,8 @@ class InitCommandTest {
     assertThat(second.run("init", "--config", file.toString())).isZero();
     assertThat(second.out()).contains("has begun before; nothing was changed.");
 
-    GroupView meta =
-        RingSlots.layout(config).groups().stream()
-            .filter(GroupView::isMeta)
-            .findFirst()
-            .orElseThrow();
     try (MetaConnection connection =
-        new MetaConnection(config.clusterId(), meta, resources.network())) {
+        new MetaConnection(RingSlots.layout(config), resources.network())) {
       awaitMembersInMeta(connection.store(), 1, 2, 3);
       // As if a leader had ended after it brought n3 back, and before it wrote that.
       Members before =
@@ -190,6 +189,53 @@ class InitCommandTest {
     assertThat(without.run("init", "--config", file.toString(), "--timeout", "1s"))
         .isEqualTo(ExitCode.NO_QUORUM);
     assertThat(without.err()).contains("has begun before").contains("no leader of g1");
+  }
+
+  @Test
+  void aNodeFollowsMetaToOtherNodesAndStillPublishesItsMembers() throws IOException {
+    Files.writeString(
+        file,
+        Files.readString(file)
+                .replace("nodes: [n1, n2, n3]", "nodes: [n1, n2]")
+                .replace("{name: n2,", "{name: n2, join: [meta],")
+            + "bootstrap: true\n");
+    config = ClusterYaml.read(file, Overrides.none());
+    List.of("n1", "n2", "n3").forEach(this::start);
+    ManagedChannel n1 =
+        ManagedChannelBuilder.forTarget(config.node(1).grpc().advertise().toString())
+            .usePlaintext()
+            .build();
+    try (MetaConnection connection =
+        new MetaConnection(RingSlots.layout(config), resources.network())) {
+      awaitMembersInMeta(connection.store(), 1, 2);
+      members("add", "meta", "n2");
+      Awaitility.await().until(() -> membersOfMeta(n1), known -> known.contains(2));
+      members("remove", "meta", "n3");
+      Awaitility.await().until(() -> membersOfMeta(n1), List.of(2)::equals);
+      stop("n3");
+      members("remove", "g1", "n2");
+      awaitMembersInMeta(connection.store(), 1);
+    } finally {
+      n1.shutdownNow();
+    }
+  }
+
+  private void members(String change, String group, String node) {
+    CommandRun run = new CommandRun();
+    assertThat(run.run("members", change, group, node, "--config", file.toString()))
+        .as(run.err())
+        .isZero();
+  }
+
+  private static List<Integer> membersOfMeta(ManagedChannel node) {
+    return ClientGrpc.newBlockingStub(node)
+        .layout(LayoutRequest.getDefaultInstance())
+        .getGroups(1)
+        .getMembers()
+        .getMembersList()
+        .stream()
+        .map(Member::getNode)
+        .toList();
   }
 
   private String leaderOfG1() {
@@ -234,6 +280,7 @@ class InitCommandTest {
   private static void awaitMembersInMeta(MetaStore meta, Integer... nodes) {
     Awaitility.await("members of g1 in meta")
         .atMost(Duration.ofSeconds(60))
+        .ignoreException(CompletionException.class) // while meta has no leader
         .until(
             () -> {
               Optional<MetaCopy.Entry> entry = meta.get("layout/groups/1").join();

@@ -68,11 +68,14 @@ class ComposeFileTest {
   @Test
   void allServersHaveCertificatesAndNoneHasTheAuthoritysKey() throws IOException {
     String mount = "tls:" + cluster().security().tls().directory() + ":ro";
-    services().forEach((name, service) -> {
-      List<String> volumes = list(service.path("volumes"));
-      assertThat(volumes.contains(mount)).as(name).isEqualTo(name.matches("n[0-9]|balancer"));
-      assertThat(volumes.stream().anyMatch(volume -> volume.startsWith("admin:"))).as(name).isEqualTo(name.equals("admin"));
-    });
+    services()
+        .forEach((name, service) -> {
+          List<String> volumes = list(service.path("volumes"));
+          assertThat(volumes.contains(mount)).as(name).isEqualTo(name.matches("n[0-9]|balancer"));
+          assertThat(volumes.stream().anyMatch(volume -> volume.startsWith("admin:")))
+              .as(name)
+              .isEqualTo(name.equals("admin"));
+        });
   }
 
   @Test

@@ -301,7 +301,8 @@ class HelmChartTest {
   void theChartIsSecureUnlessToldOtherwise() throws IOException {
     Manifests manifests = render(DEFAULTS);
     assertThat(cluster(manifests).security().tls()).isNotNull();
-    assertThat(manifests.workloads()).allMatch(workload -> workload.toString().contains("\"secretName\":\"flotilla-tls\""));
+    assertThat(manifests.workloads())
+        .allMatch(workload -> workload.toString().contains("\"secretName\":\"flotilla-tls\""));
     assertThat(cluster(render("tls: {insecure: true}")).isInsecure()).isTrue();
   }
 

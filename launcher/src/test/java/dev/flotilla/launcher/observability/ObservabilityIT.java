@@ -139,9 +139,15 @@ class ObservabilityIT {
 
   @Test
   void configurationsAreValid() throws IOException, InterruptedException {
-    assertPasses(List.of("check", "config", RuleFiles.FOLDER.resolve("prometheus-local.yml").toString()));
+    assertPasses(
+        List.of("check", "config", RuleFiles.FOLDER.resolve("prometheus-local.yml").toString()));
     // Its certificates exist in the container only.
-    assertPasses(List.of("check", "config", "--syntax-only", RuleFiles.FOLDER.resolve("prometheus.yml").toString()));
+    assertPasses(
+        List.of(
+            "check",
+            "config",
+            "--syntax-only",
+            RuleFiles.FOLDER.resolve("prometheus.yml").toString()));
   }
 
   @Test

@@ -24,6 +24,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   /** Clients read this absent key to wait for the next revision. */
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
-  private final ClusterLayout layout;
+  private final Supplier<ClusterLayout> layout;
+  private final String clusterId;
   private final NodeHandler node;
   private final Network network;
   private final Set<ClientStream> streams = ConcurrentHashMap.newKeySet();
@@ -43,12 +45,14 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   /** Groups that say where the data is and who may use it. Not every client may change them. */
   private final Set<Integer> controlPlane;
 
-  ClientService(ClusterLayout layout, NodeHandler node, Network network) {
+  ClientService(Supplier<ClusterLayout> layout, NodeHandler node, Network network) {
+    ClusterLayout first = layout.get();
+    this.clusterId = first.getClusterId();
     this.layout = layout;
     this.node = node;
     this.network = network;
     this.controlPlane =
-        layout.getGroupsList().stream()
+        first.getGroupsList().stream()
             .filter(group ->
                 group.getKind() == GroupKind.GROUP_KIND_MVCC && group.getName().equals("meta"))
             .map(GroupLayout::getId)
@@ -72,14 +76,14 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     out.setOnCancelHandler(closed);
     out.setOnCloseHandler(closed);
     streams.add(stream);
-    return new Requests(stream, MethodAccess.mayConfigure(call, layout.getClusterId()));
+    return new Requests(stream, MethodAccess.mayConfigure(call, clusterId));
   }
 
   @Override
   public void layout(LayoutRequest request, StreamObserver<ClusterLayout> answer) {
     node.status(false)
         .whenComplete((status, failure) -> {
-          answer.onNext(status == null ? layout : CurrentMembers.addTo(layout, status));
+          answer.onNext(status == null ? layout.get() : CurrentMembers.addTo(layout.get(), status));
           answer.onCompleted();
         });
   }
@@ -118,7 +122,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     }
 
     private boolean admit(RequestBatch first) {
-      if (first.getClusterId().equals(layout.getClusterId())) {
+      if (first.getClusterId().equals(clusterId)) {
         admitted = true;
         return true;
       }
@@ -126,7 +130,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       stream.end(
           Status.FAILED_PRECONDITION.withDescription(
               "this node belongs to cluster '%s', the client asked for '%s'"
-                  .formatted(layout.getClusterId(), first.getClusterId())));
+                  .formatted(clusterId, first.getClusterId())));
       return false;
     }
 

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A node's gRPC server: the peer, client and admin services on one port. */
@@ -36,14 +37,15 @@ public final class NodeServer implements AutoCloseable {
    * Starts the server.
    *
    * @param listen port 0 for any free one
-   * @param layout the configured cluster; clients get it with the members this node knows
+   * @param layout the cluster as this node knows it; clients get it with the members of the node's
+   *     own groups
    * @param adminFromAnywhere whether callers on other machines may transfer leaderships and change
    *     members. With TLS their certificates decide
    * @throws IOException naming the address, when the port is in use or the host is not local
    */
   public static NodeServer start(
       NodeAddress listen,
-      ClusterLayout layout,
+      Supplier<ClusterLayout> layout,
       GrpcTransport transport,
       NodeHandler node,
       Network network,
@@ -60,7 +62,7 @@ public final class NodeServer implements AutoCloseable {
             .serverBuilder(address)
             .addStreamTracerFactory(refused)
             .addService(transport.service())
-            .intercept(new MethodAccess(layout.getClusterId(), adminFromAnywhere))
+            .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere))
             .intercept(new CallAttributes())
             .addService(clients)
             .addService(new AdminService(node))

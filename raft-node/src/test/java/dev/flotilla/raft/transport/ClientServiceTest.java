@@ -160,7 +160,7 @@ final class ClientServiceTest {
         };
     ServerCallHandler<RequestBatch, ReplyBatch> handler =
         (ServerCallHandler<RequestBatch, ReplyBatch>)
-            new ClientService(LAYOUT, node, network)
+            new ClientService(() -> LAYOUT, node, network)
                 .bindService()
                 .getMethod(ClientGrpc.getExchangeMethod().getFullMethodName())
                 .getServerCallHandler();

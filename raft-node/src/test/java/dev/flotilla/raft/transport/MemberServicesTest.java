@@ -62,7 +62,7 @@ final class MemberServicesTest {
     server =
         NodeServer.start(
             new NodeAddress("127.0.0.1", 0),
-            LAYOUT,
+            () -> LAYOUT,
             new GrpcTransport(7, 1, "c1", network),
             node,
             network,

@@ -178,7 +178,7 @@ final class NodeServerTest {
     assertThatThrownBy(() ->
             NodeServer.start(
                 new NodeAddress("192.0.2.1", 0),
-                LAYOUT,
+                () -> LAYOUT,
                 transport(),
                 new WorkerNode(),
                 network,
@@ -284,7 +284,7 @@ final class NodeServerTest {
   private NodeServer serve(NodeHandler node, int port) throws IOException {
     NodeServer server =
         NodeServer.start(
-            new NodeAddress("127.0.0.1", port), LAYOUT, transport(), node, network, false);
+            new NodeAddress("127.0.0.1", port), () -> LAYOUT, transport(), node, network, false);
     opened.add(server);
     return server;
   }

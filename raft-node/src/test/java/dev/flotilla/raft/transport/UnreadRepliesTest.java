@@ -49,7 +49,7 @@ final class UnreadRepliesTest {
     server =
         NodeServer.start(
             new NodeAddress("127.0.0.1", 0),
-            ClusterLayout.newBuilder().setClusterId("c1").build(),
+            () -> ClusterLayout.newBuilder().setClusterId("c1").build(),
             new GrpcTransport(7, 1, "c1", nodeNetwork),
             node,
             nodeNetwork,
