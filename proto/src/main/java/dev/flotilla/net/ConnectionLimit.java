@@ -5,10 +5,11 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,10 +25,13 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
   private final int most;
-  private final AtomicInteger open = new AtomicInteger();
   private final Map<Ends, Channel> connections = new ConcurrentHashMap<>();
   private final AtomicLong refused = new AtomicLong();
   private final WarningLimit warnings = new WarningLimit(System::nanoTime);
+
+  // Guarded by this.
+  private final Map<String, Integer> openByAddress = new HashMap<>();
+  private int open;
 
   /** The addresses of a connection. No two open connections have the same. */
   private record Ends(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
@@ -45,8 +49,11 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
       server.fireChannelRead(message);
       return;
     }
-    if (open.incrementAndGet() > most) {
-      open.decrementAndGet();
+    String address =
+        accepted.remoteAddress() instanceof InetSocketAddress remote
+            ? remote.getAddress().getHostAddress()
+            : "";
+    if (!admit(address)) {
       refused.incrementAndGet();
       // It belongs to no event loop yet, so nothing but its descriptor has to be given back.
       accepted.unsafe().closeForcibly();
@@ -59,15 +66,34 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         .closeFuture()
         .addListener(closed -> {
           connections.remove(ends, accepted);
-          open.decrementAndGet();
+          release(address);
         });
     server.fireChannelRead(message);
+  }
+
+  /**
+   * The last quarter is for addresses that have less than a quarter. So one caller cannot keep out
+   * all others, and a proxy can still use most.
+   */
+  private synchronized boolean admit(String address) {
+    int quarter = most / 4;
+    if (open >= (openByAddress.getOrDefault(address, 0) < quarter ? most : most - quarter)) {
+      return false;
+    }
+    open++;
+    openByAddress.merge(address, 1, Integer::sum);
+    return true;
+  }
+
+  private synchronized void release(String address) {
+    open--;
+    openByAddress.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
   }
 
   private void warn() {
     if (warnings.isDue()) {
       log.warn(
-          "{} connections are open, the most this process takes; {} were refused so far",
+          "too many connections: the limit is {}, or three quarters for one address; {} refused",
           most,
           refused.get());
     }

@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 final class ConnectionLimitTest {
   private static final int MOST = 3;
@@ -52,6 +54,21 @@ final class ConnectionLimitTest {
     assertThat(isTaken(stranger(first))).isTrue();
     assertThat(isTaken(stranger(second))).isFalse();
     assertThat(network.refusedConnections()).isEqualTo(1);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX) // others have one loopback address
+  void oneAddressLeavesRoomForOthers() throws IOException {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    Network larger = new Network(1, 8, 1 << 20);
+    ScriptedNode node = new ScriptedNode(larger, 0, ScriptedNode.Exchange::answerAll);
+    opened.addAll(List.of(larger, node));
+    for (int i = 0; i < 8; i++) {
+      assertThat(isTaken(stranger(node.port()))).isEqualTo(i < 6);
+    }
+    try (Socket other = new Socket(loopback, node.port(), InetAddress.ofLiteral("127.0.0.2"), 0)) {
+      assertThat(isTaken(other)).isTrue();
+    }
   }
 
   @Test

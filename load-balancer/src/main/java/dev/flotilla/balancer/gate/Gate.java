@@ -166,7 +166,11 @@ public final class Gate {
 
   KvAnswer.@Nullable Failed authorise(Caller caller, MvccRequest request) {
     AccessRules rules = access.rules();
-    boolean noted = audit.wants(request instanceof MvccRequest.Execute);
+    // A compaction is an administrative action, and those are always written down.
+    boolean noted =
+        request instanceof MvccRequest.Execute write
+            ? write.command().hasCompact() || audit.wants(true)
+            : audit.wants(false);
     return rules.isOpen() && !noted
         ? null
         : authorise(

@@ -10,6 +10,9 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.Compact;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,6 +42,16 @@ final class AuditTrailTest {
     assertThat(written.poll(10, TimeUnit.SECONDS))
         .contains("\"event\":\"denied\"", "\"reader@10.0.0.1\"", "\"put\"", "[\"app/k\"]")
         .doesNotContain("secret");
+  }
+
+  @Test
+  void aCompactionIsAlwaysWrittenDown() throws InterruptedException {
+    Gate gate = gate(AuditTrail.Options.DEFAULT, written::add);
+    Caller operator =
+        gate.connect("10.0.0.1", gate.access().identify(gate.access().rules(), "operator").get());
+    Command compact = Command.newBuilder().setCompact(Compact.getDefaultInstance()).build();
+    assertThat(gate.authorise(operator, new MvccRequest.Execute(1, compact))).isNull();
+    assertThat(written.poll(10, TimeUnit.SECONDS)).contains("operator@10.0.0.1", "compact");
   }
 
   private static KvAnswer put(Gate gate, Caller caller) {
