@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
@@ -100,8 +101,14 @@ public final class KeepAlives implements Measurement, AutoCloseable {
   @Override
   public void close() throws InterruptedException {
     streams.forEach(StreamObserver::onCompleted);
-    for (long lease : leases) {
-      resultOf(stub.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build()));
+    for (List<Long> some : leases.stream().gather(Gatherers.windowFixed(IN_FLIGHT)).toList()) {
+      var revoked =
+          some.stream()
+              .map(id -> stub.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()))
+              .toList();
+      for (Future<?> each : revoked) {
+        resultOf(each);
+      }
     }
   }
 
