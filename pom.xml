@@ -94,6 +94,8 @@
     <!-- Generated messages carry no null annotations, so NullAway must not assume anything of them. -->
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.flotilla -XepOpt:NullAway:UnannotatedSubPackages=dev.flotilla.proto.[a-z]+.v[0-9]+ -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup</nullaway.args>
 
+    <!-- Most tests run their code too briefly for the optimising compiler to pay. Modules that compute much set 4. -->
+    <test.jit.level>1</test.jit.level>
     <!-- JVM options of the tests; override with -Dtest.jvm.args=... -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g</test.jvm.args>
   </properties>
@@ -348,7 +350,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
-            <argLine>${test.jvm.args}</argLine>
+            <argLine>${test.jvm.args} -XX:TieredStopAtLevel=${test.jit.level}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -549,6 +551,9 @@
               </annotationProcessorPaths>
               <compilerArgs>
                 <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+                <!-- The compiler runs for seconds: optimising it costs more than it saves. -->
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>

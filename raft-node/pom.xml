@@ -63,6 +63,7 @@
   </dependencies>
 
   <properties>
+    <test.jit.level>4</test.jit.level>
     <!-- The simulated disk. -->
     <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
   </properties>

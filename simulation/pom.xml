@@ -40,6 +40,7 @@
   </dependencies>
 
   <properties>
+    <test.jit.level>4</test.jit.level>
     <!-- The program: java -cp 'simulation/target/flotilla/lib/*' dev.flotilla.simulation.SimulateCommand -->
     <jar.directory>${project.build.directory}/flotilla/lib</jar.directory>
   </properties>
