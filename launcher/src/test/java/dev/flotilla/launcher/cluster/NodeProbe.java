@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -28,7 +30,7 @@ public final class NodeProbe implements AutoCloseable {
   public NodeProbe(Duration timeout) {
     this.timeout = timeout;
     this.http =
-        HttpClient.newBuilder()
+        SuiteSecurity.http(Party.ADMIN)
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(timeout)
             .build();
@@ -49,7 +51,7 @@ public final class NodeProbe implements AutoCloseable {
   }
 
   private CompletableFuture<NodeView> node(String name, String address, boolean stateHash) {
-    URI uri = URI.create("http://" + address + "/raft/status?hash=" + stateHash);
+    URI uri = URI.create(SuiteSecurity.url(address) + "/raft/status?hash=" + stateHash);
     return http.sendAsync(request(uri), HttpResponse.BodyHandlers.ofString())
         .handle((response, failure) -> {
           if (failure != null) {
@@ -70,7 +72,7 @@ public final class NodeProbe implements AutoCloseable {
   public boolean isReady(String address) {
     try {
       return http.send(
-                  request(URI.create("http://" + address + "/readyz")),
+                  request(URI.create(SuiteSecurity.url(address) + "/readyz")),
                   HttpResponse.BodyHandlers.discarding())
               .statusCode()
           == 200;

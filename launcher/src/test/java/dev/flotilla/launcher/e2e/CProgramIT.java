@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.flotilla.launcher.SuiteSecurity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -21,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * when its rival is killed.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 class CProgramIT {
   private static final Path SOURCE = Path.of("src/test/c/leader.c");
   @TempDir private Path temp;

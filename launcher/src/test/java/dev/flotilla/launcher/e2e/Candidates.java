@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaException;
 import dev.flotilla.client.Leadership;
+import dev.flotilla.launcher.SuiteSecurity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,7 +35,7 @@ final class Candidates implements AutoCloseable {
   Candidates(int count, List<String> nodes) {
     for (int i = 0; i < count; i++) {
       FlotillaClient client =
-          FlotillaClient.builder(nodes.toArray(new String[0]))
+          SuiteSecurity.client(nodes.toArray(new String[0]))
               .timeout(Duration.ofSeconds(10))
               .connect();
       clients.add(client);

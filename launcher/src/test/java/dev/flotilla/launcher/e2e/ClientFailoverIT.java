@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaException;
 import dev.flotilla.client.StoredValue;
+import dev.flotilla.launcher.SuiteSecurity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,9 @@ class ClientFailoverIT {
   void noCallFailsAndNoneTakesEffectTwice(TestReporter figures) throws Exception {
     try (TestCluster cluster = TestCluster.start(directory.resolve("data"), "--processes");
         FlotillaClient client =
-            FlotillaClient.builder("http://" + cluster.balancer()).timeout(TIMEOUT).connect()) {
+            SuiteSecurity.client(SuiteSecurity.url(cluster.balancer()))
+                .timeout(TIMEOUT)
+                .connect()) {
       List<Writer> writers = new ArrayList<>();
       for (int i = 0; i < THREADS; i++) {
         writers.add(new Writer(client, "writer-" + i));

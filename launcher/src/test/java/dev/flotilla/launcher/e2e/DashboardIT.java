@@ -3,6 +3,7 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.data.KvClient;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
@@ -36,6 +38,7 @@ import org.openqa.selenium.support.ui.WebDriverWait;
  * tests follow one another, as a person would go.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class DashboardIT {
   private static final Path BROWSER = Path.of("/usr/bin/chromium");
   private static final Path DRIVER = Path.of("/usr/bin/chromedriver");

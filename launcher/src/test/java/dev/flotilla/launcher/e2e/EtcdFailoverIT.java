@@ -5,6 +5,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaException;
 import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.Watch;
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +41,7 @@ class EtcdFailoverIT {
           cluster.file().nodes().stream().map(ClusterFile.NodeEntry::grpc).toList();
       String etcd = cluster.file().balancer().etcd();
       try (FlotillaClient client =
-              FlotillaClient.builder(nodes.toArray(new String[0]))
+              SuiteSecurity.client(nodes.toArray(new String[0]))
                   .timeout(Duration.ofSeconds(20))
                   .connect();
           Candidates candidates = new Candidates(10, nodes)) {

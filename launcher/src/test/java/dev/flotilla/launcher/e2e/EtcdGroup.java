@@ -16,6 +16,7 @@ import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.node.RingSlots;
 import dev.flotilla.net.Network;
@@ -34,7 +35,7 @@ import java.util.Map;
 /** A client of a running cluster's group {@code etcd}. */
 public final class EtcdGroup implements AutoCloseable {
   private final int group;
-  private final Network network = new Network(1);
+  private final Network network = SuiteSecurity.network();
   private final ThreadTimer timer = new ThreadTimer("test-timer");
   private final GrpcConnections connections;
   private final MvccService service;

@@ -3,6 +3,8 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
 import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
@@ -10,9 +12,7 @@ import dev.flotilla.proto.etcd.v3.WatchResponse;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -34,9 +34,7 @@ final class EtcdWatchers implements AutoCloseable {
    * @param first revision to watch from
    */
   EtcdWatchers(int count, String etcd, long first) {
-    URI uri = URI.create("http://" + etcd);
-    this.channel =
-        NettyChannelBuilder.forAddress(uri.getHost(), uri.getPort()).usePlaintext().build();
+    this.channel = SuiteSecurity.channel(etcd, Party.USER);
     this.first = first;
     for (int i = 0; i < count; i++) {
       List<Long> revisions = Collections.synchronizedList(new ArrayList<>());

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -14,14 +16,14 @@ final class FormClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
   private final HttpClient http =
-      HttpClient.newBuilder()
+      SuiteSecurity.http(Party.USER)
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(2))
           .build();
   private final URI uri;
 
   FormClient(String balancer) {
-    uri = URI.create("http://" + balancer + "/request");
+    uri = URI.create(SuiteSecurity.url(balancer) + "/request");
   }
 
   /** A whole answer. */
@@ -48,7 +50,7 @@ final class FormClient implements AutoCloseable {
     try {
       HttpResponse<String> response =
           http.send(
-              HttpRequest.newBuilder(uri)
+              SuiteSecurity.request(uri)
                   .timeout(TIMEOUT)
                   .header("Content-Type", "application/x-www-form-urlencoded")
                   .POST(HttpRequest.BodyPublishers.ofString(body))

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.TreeMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -29,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledOnOs(OS.LINUX)
 @EnabledIfSystemProperty(named = "flotilla.greedy.seconds", matches = "[0-9]+")
+@DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 class GreedyCallersIT {
   private static final int SECONDS = Integer.getInteger("flotilla.greedy.seconds", 5);
   private static final int MAX_ALONE_SECONDS = 60;

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
 import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.NodeProbe;
 import dev.flotilla.launcher.cluster.NodeView;
@@ -30,7 +31,7 @@ final class TestCluster implements AutoCloseable {
   private final int basePort;
   private final List<String> arguments;
   private final List<Process> startedByHand = new ArrayList<>();
-  private final NodeProbe probe = new NodeProbe(Duration.ofSeconds(2));
+  private NodeProbe probe;
   private Process launcher;
   private Path output;
 
@@ -45,6 +46,14 @@ final class TestCluster implements AutoCloseable {
   static TestCluster start(Path directory, String... arguments) throws IOException {
     TestCluster cluster = new TestCluster(directory, FreePorts.base(), List.of(arguments));
     cluster.up();
+    try {
+      SuiteSecurity.useCertificates(Path.of(cluster.file().configuration()));
+      SuiteSecurity.enableAccess();
+    } catch (IOException | RuntimeException | AssertionError e) {
+      cluster.launcher.destroy();
+      throw e;
+    }
+    cluster.probe = new NodeProbe(Duration.ofSeconds(2));
     return cluster;
   }
 
@@ -73,6 +82,9 @@ final class TestCluster implements AutoCloseable {
     command.addAll(List.of("--data-dir", directory.toString()));
     command.addAll(List.of("--base-port", Integer.toString(basePort)));
     command.addAll(how);
+    if (SuiteSecurity.ON) {
+      command.add("--secure");
+    }
     output = Files.createTempFile("flotilla-up", ".out");
     launcher = process(command, output).start();
     Awaitility.await("ready: " + output)

@@ -2,12 +2,13 @@ package dev.flotilla.launcher.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -104,7 +105,8 @@ final class BadInput implements FaultCase {
 
   private static Socket connect(String address) throws IOException {
     int colon = address.lastIndexOf(':');
-    Socket socket = new Socket();
+    // With a certificate, or nothing would reach the parsers.
+    Socket socket = SuiteSecurity.socket(Party.CLIENT);
     socket.connect(
         new InetSocketAddress(
             address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
@@ -151,7 +153,8 @@ final class BadInput implements FaultCase {
     byte[] nonsense = new byte[bytes];
     new SplittableRandom(bytes).nextBytes(nonsense);
     nonsense[0] = (byte) 0xff;
-    ManagedChannel channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
+    ManagedChannel channel =
+        SuiteSecurity.channel(address, method.contains(".Peer/") ? Party.NODE : Party.CLIENT);
     try {
       ClientCalls.blockingUnaryCall(
           channel,

@@ -1,12 +1,13 @@
 package dev.flotilla.launcher.faults;
 
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
 import dev.flotilla.launcher.cluster.NodeProbe;
 import dev.flotilla.launcher.cluster.NodeView;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ final class FaultedCluster implements AutoCloseable {
   private final List<ServerProcess> nodes = new ArrayList<>();
   private final ServerProcess balancer;
   private final List<Path> smallDisks = new ArrayList<>();
-  private final NodeProbe probe = new NodeProbe(Duration.ofSeconds(2));
+  private final NodeProbe probe;
 
   private FaultedCluster(Path directory, int groups, ClusterNetwork network) throws IOException {
     this.directory = directory;
@@ -48,6 +49,8 @@ final class FaultedCluster implements AutoCloseable {
     Path logs = Files.createDirectories(directory.resolve("logs"));
     Path config = directory.resolve("flotilla.yaml");
     Files.writeString(config, "bootstrap: true\n" + yaml());
+    SuiteSecurity.useCertificates(config);
+    probe = new NodeProbe(Duration.ofSeconds(2));
     for (int node = 1; node <= groups * NODES_PER_GROUP; node++) {
       nodes.add(
           new ServerProcess(
@@ -72,10 +75,11 @@ final class FaultedCluster implements AutoCloseable {
       cluster.nodes.forEach(ServerProcess::start);
       cluster.balancer.start();
       cluster.awaitHealthy();
+      SuiteSecurity.enableAccess();
       // Its groups have begun: who comes back without data has lost it.
       Files.writeString(directory.resolve("flotilla.yaml"), cluster.yaml());
       return cluster;
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | AssertionError e) {
       cluster.close();
       throw e;
     }
@@ -87,7 +91,8 @@ final class FaultedCluster implements AutoCloseable {
     // The nodes may have network namespaces of their own.
     yaml.append("admin: any\n");
     yaml.append("cluster: ").append(NAME);
-    yaml.append("\ninsecure: true\ndata-dir: ").append(directory).append("\ngroups:\n");
+    yaml.append(SuiteSecurity.ON ? "\ntls: tls" : "\ninsecure: true");
+    yaml.append("\ndata-dir: ").append(directory).append("\ngroups:\n");
     for (int group = 1; group <= groups; group++) {
       int first = (group - 1) * NODES_PER_GROUP + 1;
       yaml.append(
@@ -262,8 +267,7 @@ final class FaultedCluster implements AutoCloseable {
   }
 
   private void handOver(int from, int to) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forTarget(grpcAddress(from)).usePlaintext().build();
+    ManagedChannel channel = SuiteSecurity.channel(grpcAddress(from), Party.ADMIN);
     try {
       AdminGrpc.newBlockingStub(channel)
           .withDeadlineAfter(10, TimeUnit.SECONDS)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.connection.NodeClient;
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -33,7 +34,7 @@ final class OwnDoor {
    */
   static String refuses(FaultedCluster cluster, int node) {
     ByteString key = ByteString.copyFromUtf8("asked-in-the-minority");
-    try (Network network = new Network(1);
+    try (Network network = SuiteSecurity.network();
         NodeClient client =
             new NodeClient(
                 cluster.grpcAddress(node), NodeClient.Options.of(FaultedCluster.NAME), network)) {

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.faults;
 
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -8,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +53,9 @@ final class PlainHttp implements AutoCloseable {
       throws IOException {
     StringBuilder head = new StringBuilder(256);
     head.append(method).append(' ').append(path).append(" HTTP/1.1\r\nHost: flotilla\r\n");
-    headers.forEach((name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
+    Map<String, String> all = new LinkedHashMap<>(headers);
+    all.putAll(SuiteSecurity.headers());
+    all.forEach((name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
     head.append("Content-Length: ").append(body.length).append("\r\n\r\n");
     byte[] headBytes = head.toString().getBytes(StandardCharsets.ISO_8859_1);
     byte[] request = new byte[headBytes.length + body.length];
@@ -69,7 +74,7 @@ final class PlainHttp implements AutoCloseable {
 
   private InputStream connected() throws IOException {
     if (in == null) {
-      socket = new Socket();
+      socket = SuiteSecurity.socket(Party.USER);
       socket.setTcpNoDelay(true);
       socket.connect(server, CONNECT_MILLIS);
       in = new BufferedInputStream(socket.getInputStream());
