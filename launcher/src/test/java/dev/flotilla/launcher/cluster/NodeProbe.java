@@ -2,6 +2,10 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.SuiteSecurity.Party;
+import dev.flotilla.proto.admin.v1.AdminGrpc;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -15,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -81,6 +86,25 @@ public final class NodeProbe implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
+    }
+  }
+
+  /** Asks the leader at this gRPC address once. The caller looks who leads afterwards. */
+  public static void transferLeadership(String leader, int group, int to) {
+    ManagedChannel channel = SuiteSecurity.channel(leader, Party.ADMIN);
+    try {
+      AdminGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(10, TimeUnit.SECONDS)
+          .transferLeadership(
+              TransferLeadershipRequest.newBuilder()
+                  .setGroup(group)
+                  .setTarget(to)
+                  .setTimeoutMillis(5_000)
+                  .build());
+    } catch (StatusRuntimeException e) {
+      // Asked again as long as somebody else leads.
+    } finally {
+      channel.shutdownNow();
     }
   }
 

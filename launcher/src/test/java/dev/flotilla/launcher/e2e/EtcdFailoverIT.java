@@ -7,9 +7,11 @@ import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.Watch;
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,11 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Elections and watches while the leader of their group is killed again and again, and once the
- * balancer too.
+ * balancer too. Each kill hits the leader of the ordered keyspace and of the sharded keys at once.
  *
- * <p>Runs on request: {@code -Dflotilla.etcd.kills=60} kills that often, 5 s apart.
+ * <p>Runs on request: {@code -Dflotilla.etcd.kills=60} kills that often, 5 s apart if a node is
+ * back that soon.
  */
-@EnabledIfSystemProperty(named = "flotilla.etcd.kills", matches = "[0-9]+")
+@EnabledIfSystemProperty(named = "flotilla.etcd.kills", matches = "[1-9][0-9]*")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class EtcdFailoverIT {
   private static final int KILLS = Integer.getInteger("flotilla.etcd.kills", 2);
@@ -46,23 +49,18 @@ class EtcdFailoverIT {
                   .connect();
           Candidates candidates = new Candidates(10, nodes)) {
         Watch history = client.keyspace().watch("events/");
-        try (EtcdWatchers watchers = new EtcdWatchers(20, etcd, history.revision())) {
+        try (EtcdWatchers watchers = new EtcdWatchers(20, etcd, history.revision());
+            ShardedWatchers sharded = new ShardedWatchers(client, cluster.balancer())) {
           AtomicBoolean stop = new AtomicBoolean();
           Thread writer =
               Thread.ofPlatform().name("writer").start(() -> write(client.keyspace(), stop));
-          for (int kill = 1; kill <= KILLS; kill++) {
-            String leader = cluster.awaitLeaderOf("etcd");
-            cluster.kill(leader);
-            if (kill == KILLS / 2) {
-              cluster.killBalancer();
-              cluster.startBalancer();
-            }
-            Thread.sleep(APART); // the rate of kills, not a wait for something
-            cluster.startNode(leader);
-            cluster.awaitCaughtUp();
+          try {
+            figures.publishEntry(killLeaders(cluster, sharded));
+          } finally {
+            stop.set(true);
           }
-          stop.set(true);
           writer.join();
+          figures.publishEntry(sharded.finish());
           List<Long> written = readBack(history, client.keyspace().put("events/last", "x"));
           watchers.expect(written);
           String elections = candidates.finish();
@@ -73,6 +71,33 @@ class EtcdFailoverIT {
         }
       }
     }
+  }
+
+  /** Says how far apart the kills were, in a line. */
+  private static String killLeaders(TestCluster cluster, ShardedWatchers sharded)
+      throws IOException, InterruptedException {
+    List<Long> roundsMillis = new ArrayList<>();
+    sharded.awaitProgress();
+    String leader = cluster.awaitLeaderOfBoth("g1", "etcd");
+    for (int kill = 1; kill <= KILLS; kill++) {
+      long beginNanos = System.nanoTime();
+      cluster.kill(leader);
+      if (kill == KILLS / 2) {
+        cluster.killBalancer();
+        cluster.startBalancer();
+      }
+      cluster.startNode(leader);
+      cluster.awaitCaughtUp();
+      // A restart shortens a replica's history: no watcher may be away while all of them restart.
+      sharded.awaitProgress();
+      Thread.sleep(APART.minusNanos(System.nanoTime() - beginNanos)); // the rate of kills
+      leader = cluster.awaitLeaderOfBoth("g1", "etcd");
+      roundsMillis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos));
+    }
+    Collections.sort(roundsMillis);
+    return String.format(
+        "a kill every %d ms (median), %d ms (worst)",
+        roundsMillis.get(KILLS / 2), roundsMillis.getLast());
   }
 
   private static void write(Keyspace keyspace, AtomicBoolean stop) {

@@ -60,7 +60,7 @@ final class EtcdWatchers implements AutoCloseable {
   private void follow(long next, List<Long> revisions)
       throws StatusException, InterruptedException {
     BlockingClientCall<WatchRequest, WatchResponse> call =
-        WatchGrpc.newBlockingV2Stub(channel).watch();
+        WatchGrpc.newBlockingV2Stub(channel).withWaitForReady().watch();
     call.write(
         WatchRequest.newBuilder()
             .setCreateRequest(

@@ -5,6 +5,9 @@ import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.NodeProbe;
 import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.launcher.config.ClusterYaml;
+import dev.flotilla.launcher.config.Overrides;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -154,6 +157,30 @@ final class TestCluster implements AutoCloseable {
         .pollInterval(Duration.ofMillis(20))
         .until(() -> leaderOf(group), Optional::isPresent)
         .orElseThrow();
+  }
+
+  /** Transfers the leadership of the second group to the leader of the first, and names it. */
+  String awaitLeaderOfBoth(String first, String second) {
+    return Awaitility.await("one leader of " + first + " and " + second)
+        .atMost(Duration.ofSeconds(60))
+        .pollDelay(Duration.ZERO)
+        .until(
+            () -> {
+              String wanted = awaitLeaderOf(first);
+              String found = awaitLeaderOf(second);
+              if (found.equals(wanted)) {
+                return Optional.of(wanted);
+              }
+              transfer(second, found, wanted);
+              return Optional.<String>empty();
+            },
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  private void transfer(String group, String from, String to) {
+    ClusterConfig config = ClusterYaml.read(Path.of(file().configuration()), Overrides.none());
+    NodeProbe.transferLeadership(node(from).grpc(), config.groupNamed(group).id(), node(to).id());
   }
 
   /** Waits until every replica has applied what its group has committed by now. */

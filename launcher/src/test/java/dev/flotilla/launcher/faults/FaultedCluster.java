@@ -1,13 +1,8 @@
 package dev.flotilla.launcher.faults;
 
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.launcher.SuiteSecurity.Party;
 import dev.flotilla.launcher.cluster.NodeProbe;
 import dev.flotilla.launcher.cluster.NodeView;
-import dev.flotilla.proto.admin.v1.AdminGrpc;
-import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
@@ -260,28 +254,10 @@ final class FaultedCluster implements AutoCloseable {
           }
           int leader = awaitLeader();
           if (leader != wanted) {
-            handOver(leader, wanted);
+            NodeProbe.transferLeadership(grpcAddress(leader), 1, wanted);
           }
           return leader().filter(id -> id == wanted).isPresent() && isHealthy();
         });
-  }
-
-  private void handOver(int from, int to) {
-    ManagedChannel channel = SuiteSecurity.channel(grpcAddress(from), Party.ADMIN);
-    try {
-      AdminGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(10, TimeUnit.SECONDS)
-          .transferLeadership(
-              TransferLeadershipRequest.newBuilder()
-                  .setGroup(1)
-                  .setTarget(to)
-                  .setTimeoutMillis(5_000)
-                  .build());
-    } catch (StatusRuntimeException e) {
-      // Asked again as long as somebody else leads.
-    } finally {
-      channel.shutdownNow();
-    }
   }
 
   /** How a node sees its replica of the first group; empty when it does not answer. */
