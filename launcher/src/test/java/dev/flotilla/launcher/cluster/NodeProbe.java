@@ -1,5 +1,11 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
+import dev.flotilla.proto.admin.v1.AdminGrpc;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -13,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -28,7 +35,7 @@ public final class NodeProbe implements AutoCloseable {
   public NodeProbe(Duration timeout) {
     this.timeout = timeout;
     this.http =
-        HttpClient.newBuilder()
+        SuiteSecurity.http(Party.ADMIN)
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(timeout)
             .build();
@@ -49,7 +56,7 @@ public final class NodeProbe implements AutoCloseable {
   }
 
   private CompletableFuture<NodeView> node(String name, String address, boolean stateHash) {
-    URI uri = URI.create("http://" + address + "/raft/status?hash=" + stateHash);
+    URI uri = URI.create(SuiteSecurity.url(address) + "/raft/status?hash=" + stateHash);
     return http.sendAsync(request(uri), HttpResponse.BodyHandlers.ofString())
         .handle((response, failure) -> {
           if (failure != null) {
@@ -70,7 +77,7 @@ public final class NodeProbe implements AutoCloseable {
   public boolean isReady(String address) {
     try {
       return http.send(
-                  request(URI.create("http://" + address + "/readyz")),
+                  request(URI.create(SuiteSecurity.url(address) + "/readyz")),
                   HttpResponse.BodyHandlers.discarding())
               .statusCode()
           == 200;
@@ -79,6 +86,25 @@ public final class NodeProbe implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
+    }
+  }
+
+  /** Asks the leader at this gRPC address once. The caller looks who leads afterwards. */
+  public static void transferLeadership(String leader, int group, int to) {
+    ManagedChannel channel = SuiteSecurity.channel(leader, Party.ADMIN);
+    try {
+      AdminGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(10, TimeUnit.SECONDS)
+          .transferLeadership(
+              TransferLeadershipRequest.newBuilder()
+                  .setGroup(group)
+                  .setTarget(to)
+                  .setTimeoutMillis(5_000)
+                  .build());
+    } catch (StatusRuntimeException e) {
+      // Asked again as long as somebody else leads.
+    } finally {
+      channel.shutdownNow();
     }
   }
 

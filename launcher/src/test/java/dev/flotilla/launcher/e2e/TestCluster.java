@@ -1,9 +1,13 @@
 package dev.flotilla.launcher.e2e;
 
 import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.NodeProbe;
 import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.launcher.config.ClusterYaml;
+import dev.flotilla.launcher.config.Overrides;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +34,7 @@ final class TestCluster implements AutoCloseable {
   private final int basePort;
   private final List<String> arguments;
   private final List<Process> startedByHand = new ArrayList<>();
-  private final NodeProbe probe = new NodeProbe(Duration.ofSeconds(2));
+  private NodeProbe probe;
   private Process launcher;
   private Path output;
 
@@ -45,6 +49,14 @@ final class TestCluster implements AutoCloseable {
   static TestCluster start(Path directory, String... arguments) throws IOException {
     TestCluster cluster = new TestCluster(directory, FreePorts.base(), List.of(arguments));
     cluster.up();
+    try {
+      SuiteSecurity.useCertificates(Path.of(cluster.file().configuration()));
+      SuiteSecurity.enableAccess();
+    } catch (IOException | RuntimeException | AssertionError e) {
+      cluster.launcher.destroy();
+      throw e;
+    }
+    cluster.probe = new NodeProbe(Duration.ofSeconds(2));
     return cluster;
   }
 
@@ -73,6 +85,9 @@ final class TestCluster implements AutoCloseable {
     command.addAll(List.of("--data-dir", directory.toString()));
     command.addAll(List.of("--base-port", Integer.toString(basePort)));
     command.addAll(how);
+    if (SuiteSecurity.ON) {
+      command.add("--secure");
+    }
     output = Files.createTempFile("flotilla-up", ".out");
     launcher = process(command, output).start();
     Awaitility.await("ready: " + output)
@@ -142,6 +157,30 @@ final class TestCluster implements AutoCloseable {
         .pollInterval(Duration.ofMillis(20))
         .until(() -> leaderOf(group), Optional::isPresent)
         .orElseThrow();
+  }
+
+  /** Transfers the leadership of the second group to the leader of the first, and names it. */
+  String awaitLeaderOfBoth(String first, String second) {
+    return Awaitility.await("one leader of " + first + " and " + second)
+        .atMost(Duration.ofSeconds(60))
+        .pollDelay(Duration.ZERO)
+        .until(
+            () -> {
+              String wanted = awaitLeaderOf(first);
+              String found = awaitLeaderOf(second);
+              if (found.equals(wanted)) {
+                return Optional.of(wanted);
+              }
+              transfer(second, found, wanted);
+              return Optional.<String>empty();
+            },
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  private void transfer(String group, String from, String to) {
+    ClusterConfig config = ClusterYaml.read(Path.of(file().configuration()), Overrides.none());
+    NodeProbe.transferLeadership(node(from).grpc(), config.groupNamed(group).id(), node(to).id());
   }
 
   /** Waits until every replica has applied what its group has committed by now. */
