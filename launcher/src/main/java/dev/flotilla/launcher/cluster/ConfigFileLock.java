@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class ConfigFileLock implements AutoCloseable {
   static final String NAME = "flotilla.yaml.lock";
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  /** Nodes that join together take the lock in turn, each in a JVM that has just started. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
   private static final long RETRY_MILLIS = 20;
 
   private final FileChannel channel;

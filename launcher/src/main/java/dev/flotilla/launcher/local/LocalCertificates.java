@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Certificates of a cluster that {@code flotilla up} made, whose authority is on this machine. */
 final class LocalCertificates {
@@ -14,12 +15,18 @@ final class LocalCertificates {
 
   private LocalCertificates() {}
 
-  /** Makes what is missing or expires soon; does nothing when the cluster has no TLS. */
-  static void createMissing(ClusterConfig config) throws IOException {
+  /**
+   * Makes what is missing or expires soon; does nothing when the cluster has no TLS.
+   *
+   * @param holders a node names only itself, or nodes that start together would write the same
+   *     files
+   */
+  static void createMissing(ClusterConfig config, Supplier<List<CertificateNames>> holders)
+      throws IOException {
     ClusterConfig.Tls tls = config.security().tls();
     if (tls != null) {
       new CertificateFolder(tls.directory())
-          .createMissing(config, CertificateNames.all(config), List.of(), LIFETIME, Instant.now());
+          .createMissing(config, holders.get(), List.of(), LIFETIME, Instant.now());
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.cluster.Preflight;
@@ -169,7 +170,8 @@ public final class NodeCommand implements Callable<Integer> {
         "Stop that program, or give %s other addresses in %s."
             .formatted(self.name(), clusterOption.configFile()));
     if (isLocal()) {
-      LocalCertificates.createMissing(cluster);
+      LocalCertificates.createMissing(
+          cluster, () -> List.of(CertificateNames.of(cluster, self.name())));
     }
     PrivateDirectory.create(self.directory());
     Preflight.diskHasRoom(self.directory());

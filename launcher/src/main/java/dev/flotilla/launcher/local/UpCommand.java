@@ -4,6 +4,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.Version;
+import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.ClusterFileKeeper;
@@ -120,7 +121,7 @@ public final class UpCommand implements Callable<Integer> {
         etcdProblem == null ? wanted : wanted.with(wanted.balancer().withEtcd(null));
     Preflight.isProtected(config);
     Preflight.portsAreFree(config);
-    LocalCertificates.createMissing(config);
+    LocalCertificates.createMissing(config, () -> CertificateNames.all(config));
     Preflight.diskHasRoom(directory.path());
     StopSignals signals =
         ServerStart.begin(

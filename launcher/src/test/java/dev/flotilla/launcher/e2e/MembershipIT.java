@@ -54,8 +54,10 @@ class MembershipIT {
 
   @AfterAll
   static void stop() throws IOException {
-    traffic.close();
-    cluster.close();
+    try (var _ = cluster;
+        var _ = traffic) {
+      // Closes what the set-up has opened, also if it failed halfway.
+    }
   }
 
   @Test
