@@ -23,7 +23,7 @@ class RunningLauncherTest {
         "{\"cluster\":\"c\",\"version\":\"1\",\"launcherPid\":"
             + pid
             + ",\"processes\":false,\"startedMillis\":1,\"configuration\":\"f\",\"nodes\":[],"
-            + "\"balancer\":{\"pid\":1,\"http\":\"127.0.0.1:1\"},\"nodeArguments\":[]}");
+            + "\"balancer\":{\"pid\":1,\"http\":\"127.0.0.1:1\"},\"groups\":[],\"nodeArguments\":[]}");
   }
 
   @Test

@@ -53,7 +53,7 @@ final class FakeLauncher implements AutoCloseable {
             + "\"pid\":1,\"grpc\":\"127.0.0.1:7001\",\"http\":\"127.0.0.1:8081\","
             + "\"directory\":\"d\"}],\"balancer\":{\"pid\":1,\"http\":\""
             + balancer
-            + "\"},\"nodeArguments\":[]}");
+            + "\"},\"groups\":[],\"nodeArguments\":[]}");
   }
 
   /** It holds every lock while it is alive. */
