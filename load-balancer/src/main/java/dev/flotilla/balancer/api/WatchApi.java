@@ -57,7 +57,7 @@ final class WatchApi {
       throw calls.failure(refused);
     }
     if (!request.pass().becomeWaiting()) {
-      throw HttpProblem.overloaded(429, "too many watch already");
+      throw HttpProblem.overloaded(429, "too many watches are open");
     }
     ChunkedBody body = new ChunkedBody();
     KeyWatch watch = feeds.watch(range, from, new Stream(body, range, request.pass()));
