@@ -79,10 +79,17 @@ final class Accessibility {
       return shown ? '' : 'no sign of focus on ' + at.outerHTML.slice(0, 120);
       """;
 
+  /** A warning that appears during the walk brings buttons to a place that Tab has passed. */
+  private static final String NOTE_CONTROLS =
+      """
+      window.controls = [...document.querySelectorAll('button, input, textarea, select, a[href], summary')]
+          .filter((control) => control.checkVisibility({visibilityProperty: true}));
+      """;
+
   private static final String NOT_REACHED =
       """
       const found = [];
-      for (const control of document.querySelectorAll('button, input, textarea, select, a[href], summary')) {
+      for (const control of window.controls) {
         if (!control.dataset.tabbed && control.tabIndex >= 0 && !control.matches(':disabled')
             && control.checkVisibility({visibilityProperty: true})
             && !(control.type === 'radio' && !control.checked)) {
@@ -105,6 +112,7 @@ final class Accessibility {
    */
   static List<String> notForKeyboards(ChromeDriver browser) {
     List<String> found = new ArrayList<>();
+    browser.executeScript(NOTE_CONTROLS);
     for (int i = 0; i < MOST_STOPS; i++) {
       new Actions(browser).sendKeys(Keys.TAB).perform();
       Object complaint = browser.executeScript(NOTE_FOCUS);

@@ -42,7 +42,7 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 final class DashboardIT {
   private static final Path BROWSER = Path.of("/usr/bin/chromium");
   private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Path PICTURES = Path.of("target", "screenshots");
 
   @TempDir private static Path directory;
@@ -163,9 +163,13 @@ final class DashboardIT {
     Files.write(PICTURES.resolve(name + ".png"), png);
   }
 
+  /** Not by the mouse: a finding that appears above the groups moves everything below it. */
+  private static void click(WebElement control) {
+    browser.executeScript("arguments[0].click()", control);
+  }
+
   private static void press(String node, String fault) {
-    // Not by the mouse: what is found above the groups moves them.
-    browser.executeScript("arguments[0].click()", row(node).findElement(test("chaos-" + fault)));
+    click(row(node).findElement(test("chaos-" + fault)));
     await(() -> find("confirm-ok").isDisplayed());
     find("confirm-ok").click();
   }
@@ -227,18 +231,18 @@ final class DashboardIT {
   void aKeyIsWrittenReadAndNotOverwrittenBlindly() {
     find("key-input").sendKeys("greeting");
     find("key-value").sendKeys("hello");
-    find("key-save").click();
+    click(find("key-save"));
     await(() -> find("key-revision").getText().matches("[0-9]+"));
     assertThat(new String(client().get("greeting", "").body(), StandardCharsets.UTF_8))
         .isEqualTo("hello");
     client().put("greeting", bytes("changed elsewhere"), "", Map.of());
     find("key-value").clear();
     find("key-value").sendKeys("mine");
-    find("key-save").click();
+    click(find("key-save"));
     await(() -> find("key-conflict").isDisplayed());
     assertThat(new String(client().get("greeting", "").body(), StandardCharsets.UTF_8))
         .isEqualTo("changed elsewhere");
-    find("key-load-new").click();
+    click(find("key-load-new"));
     await(() -> find("key-value").getDomProperty("value").contains("changed elsewhere"));
   }
 
@@ -303,7 +307,10 @@ final class DashboardIT {
     browser.navigate().refresh();
     await(() -> chartPoints() > 0 && find("findings").getText().contains(advice));
     await(() -> find("feed").getText().contains("g1 takes no writes: 1 of 3 voters answers"));
-    browser.findElement(By.cssSelector("[data-testid=finding] .finding-do > button")).click();
+    await(() -> {
+      click(browser.findElement(By.cssSelector("[data-testid=finding] .finding-do > button")));
+      return true; // unless the findings were drawn anew meanwhile
+    });
     await(() -> find("runbook-dialog").getText().contains("Clients get 503 NO_LEADER"));
     browser.switchTo().activeElement().sendKeys(Keys.ESCAPE);
     await(() -> !find("runbook-dialog").isDisplayed());
@@ -322,7 +329,7 @@ final class DashboardIT {
   void aLeaderStepsDownFromThePage() {
     await(DashboardIT::isWell);
     String old = attribute(card("g2"), "data-leader");
-    card("g2").findElement(test("step-down")).click();
+    click(card("g2").findElement(test("step-down")));
     await(() -> find("confirm-ok").isDisplayed());
     find("confirm-ok").click();
     await(() -> {

@@ -166,7 +166,9 @@ function traffic(raw) {
 
 /** Whether a group is ok, or the severity of the worst finding about it. */
 export function levelOf(group, findings) {
-  return findings.find((each) => each.groups.has(group.name))?.severity ?? 'ok';
+  // The finding about a dead node may name only another of its groups.
+  const unnamed = group.answering < group.voters ? 'warn' : 'ok';
+  return findings.find((each) => each.groups.has(group.name))?.severity ?? unnamed;
 }
 
 /** Requests per second of all kinds; null when none is known. */
