@@ -21,12 +21,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Computes one {@link ClusterView}. */
 final class ClusterJoin {
+  static final IntFunction<String> NAMES_BY_ID = node -> "n" + node;
+
   private final ClusterView before;
   private final long atMillis;
+  private final IntFunction<String> names;
   private final Map<Integer, GroupView> known = new TreeMap<>();
 
   /** Node ids by address, from members lists and the previous view. */
@@ -36,7 +40,12 @@ final class ClusterJoin {
   private final List<Node> unidentified = new ArrayList<>();
 
   ClusterJoin(
-      ClusterView before, long atMillis, List<GroupView> known, Map<String, NodeAnswer> answers) {
+      ClusterView before,
+      long atMillis,
+      List<GroupView> known,
+      Map<String, NodeAnswer> answers,
+      IntFunction<String> names) {
+    this.names = names;
     this.before = before;
     this.atMillis = atMillis;
     known.forEach(group -> this.known.put(group.id(), group));
@@ -68,7 +77,7 @@ final class ClusterJoin {
   private Node answering(String address, NodeStatus status) {
     Node last = before.node(status.getNode()).orElse(null);
     long since = last != null && last.answers() ? last.sinceMillis() : atMillis;
-    String name = status.getName().isEmpty() ? nameOf(status.getNode()) : status.getName();
+    String name = status.getName().isEmpty() ? names.apply(status.getNode()) : status.getName();
     return new Node(status.getNode(), name, address, true, since, "", status);
   }
 
@@ -86,7 +95,7 @@ final class ClusterJoin {
     Node last = before.node(id).orElse(null);
     return last == null
         ? new Node(
-            id, nameOf(id), address, false, atMillis, reason, NodeStatus.getDefaultInstance())
+            id, names.apply(id), address, false, atMillis, reason, NodeStatus.getDefaultInstance())
         : new Node(
             id,
             last.name(),
@@ -95,10 +104,6 @@ final class ClusterJoin {
             last.answers() ? atMillis : last.sinceMillis(),
             reason,
             last.status());
-  }
-
-  private static String nameOf(int node) {
-    return "n" + node;
   }
 
   ClusterView view() {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -31,6 +32,7 @@ public final class ClusterMonitor {
   private final LongSupplier wallMillis;
   private final Duration timeout;
   private final boolean stateHash;
+  private final IntFunction<String> names;
 
   // Guarded by this.
   private final Map<String, Long> lastEvents = new HashMap<>();
@@ -42,6 +44,19 @@ public final class ClusterMonitor {
    */
   public ClusterMonitor(
       ClusterAdmin admin, LongSupplier wallMillis, Duration timeout, boolean stateHash) {
+    this(admin, wallMillis, timeout, stateHash, ClusterJoin.NAMES_BY_ID);
+  }
+
+  /**
+   * @param names by id, for nodes that have never answered with their own
+   */
+  public ClusterMonitor(
+      ClusterAdmin admin,
+      LongSupplier wallMillis,
+      Duration timeout,
+      boolean stateHash,
+      IntFunction<String> names) {
+    this.names = names;
     this.admin = admin;
     this.wallMillis = wallMillis;
     this.timeout = timeout;
@@ -145,7 +160,7 @@ public final class ClusterMonitor {
             .ifPresent(number -> lastEvents.put(address, number));
       }
     });
-    last = ClusterView.of(last, wallMillis.getAsLong(), known, answers);
+    last = new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names).view();
     return last;
   }
 }

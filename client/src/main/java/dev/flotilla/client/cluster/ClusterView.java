@@ -45,7 +45,7 @@ public record ClusterView(
    */
   public static ClusterView of(
       ClusterView before, long atMillis, List<GroupView> known, Map<String, NodeAnswer> answers) {
-    return new ClusterJoin(before, atMillis, known, answers).view();
+    return new ClusterJoin(before, atMillis, known, answers, ClusterJoin.NAMES_BY_ID).view();
   }
 
   /** What is wrong, and what to do about it. */

@@ -40,7 +40,8 @@ public final class ClusterConnection implements AutoCloseable {
     this.admin = new GrpcClusterAdmin(network);
     SlotTable slots = RingSlots.genesis(config);
     this.groups = config.groups().stream().map(group -> known(config, slots, group)).toList();
-    this.monitor = new ClusterMonitor(admin, System::currentTimeMillis, timeout, stateHash);
+    this.monitor =
+        new ClusterMonitor(admin, System::currentTimeMillis, timeout, stateHash, config::nodeName);
   }
 
   private static GroupView known(ClusterConfig config, SlotTable slots, ClusterConfig.Group group) {

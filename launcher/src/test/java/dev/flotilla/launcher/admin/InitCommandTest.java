@@ -220,6 +220,14 @@ class InitCommandTest {
     }
   }
 
+  @Test
+  void theAdviceNamesDeadNodesAsTheClusterFileDoes() throws IOException {
+    Files.writeString(file, Files.readString(file).replace("n3", "berlin-3"));
+    CommandRun status = new CommandRun();
+    assertThat(status.run("status", "--config", file.toString())).isEqualTo(ExitCode.NO_QUORUM);
+    assertThat(status.out()).contains("start berlin-3").doesNotContain("n3");
+  }
+
   private void members(String change, String group, String node) {
     CommandRun run = new CommandRun();
     assertThat(run.run("members", change, group, node, "--config", file.toString()))
