@@ -31,6 +31,9 @@ final class OpenApiGeneratorIT {
             line.contains("] WARN")
                 || line.contains("] ERROR")
                 || line.contains("Inline schema created"))
+        // Not about the document: the Python generator looks for a reference in schemas that are
+        // inline.
+        .filteredOn(line -> !line.endsWith("Failed to get the schema name: null"))
         .as("warnings, and types with invented names")
         .isEmpty();
     assertThat(folder).isNotEmptyDirectory();
