@@ -162,12 +162,12 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   /** With different files, two nodes could begin a group of the same name side by side. */
-  private static void requireOneFile(ClusterConfig config, ClusterConnection cluster) {
+  private void requireOneFile(ClusterConfig config, ClusterConnection cluster) {
     Layout ours = RingSlots.layout(config);
     List<String> addresses = List.copyOf(config.grpcAddresses().values());
     try (LayoutSources sources = new LayoutSources(addresses, cluster.network(), null)) {
       for (int i = 0; i < addresses.size(); i++) {
-        Layout theirs = Layout.of(sources.all().get(i).ask(ANSWER_TIMEOUT).join());
+        Layout theirs = Layout.of(sources.all().get(i).ask(timeout).join());
         String node = config.nodes().get(i).name() + " (" + addresses.get(i) + ")";
         if (!theirs.clusterId().equals(ours.clusterId())) {
           throw refused(
