@@ -83,7 +83,8 @@ public final class Scenarios {
         1 << 10 << random.nextInt(6),
         usual.transferTimeoutNanos(),
         random.nextBoolean(),
-        usual.leaseMarginNanos());
+        usual.leaseMarginNanos(),
+        random.nextBoolean());
   }
 
   private static NodeOptions.Limits limits(SplittableRandom random) {

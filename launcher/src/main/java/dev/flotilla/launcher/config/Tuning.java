@@ -89,7 +89,8 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
         limits.logCacheBytes,
         timings.electionTimeoutMax.toNanos(), // the group serves nothing during a transfer
         reads.lease,
-        timings.leaseMargin.toNanos());
+        timings.leaseMargin.toNanos(),
+        base.quiesce());
   }
 
   public WalOptions wal() {

@@ -65,6 +65,14 @@ public final class RestartCommand implements Callable<Integer> {
       description = "How long a node may take to catch up. Default: 2m.")
   private Duration timeout = Duration.ofMinutes(2);
 
+  @Option(
+      names = "--warm-up",
+      paramLabel = "TIME",
+      converter = DurationConverter.class,
+      description =
+          "How long a restarted node follows before the next one stops, which may make it the leader. A JVM is slow in its first minute. Default: no wait.")
+  private Duration warmUp = Duration.ZERO;
+
   private final Terminal terminal;
 
   public RestartCommand(Terminal terminal) {
@@ -108,6 +116,7 @@ public final class RestartCommand implements Callable<Integer> {
       throw new CommandFailure(ExitCode.FAILED, node + ": " + e.getMessage() + ".", "", e);
     }
     terminal.progress("waiting for " + node);
+    Thread.sleep(warmUp); // before the check, which must be recent when the next node stops
     if (!Poller.ofTheClock().until(() -> problem.get().isEmpty(), timeout, LOOK_MILLIS)) {
       throw new CommandFailure(
           ExitCode.NO_QUORUM,

@@ -54,6 +54,9 @@ import org.slf4j.LoggerFactory;
 public final class NodeInstance {
   private static final Logger LOG = LoggerFactory.getLogger(NodeInstance.class);
 
+  /** Heartbeats of fewer groups cost little, and find a failed replica sooner than keep-alives. */
+  private static final int MIN_GROUPS_TO_QUIESCE = 8;
+
   private final ClusterConfig.Node self;
 
   private final DirectoryLock lock;
@@ -301,7 +304,7 @@ public final class NodeInstance {
         self.name(),
         config.clusterId(),
         config.grpcAddresses(),
-        tuning.raft(),
+        tuning.raft().withQuiesce(config.groupsOf(self).size() >= MIN_GROUPS_TO_QUIESCE),
         tuning.wal(),
         tuning.snapshots(),
         tuning.node());

@@ -174,7 +174,7 @@ final class ConfigChange {
     }
     boolean leaves = !effective.isVoter(replica.self);
     if (leaves || followers.all().size() != effective.all().size() - 1) {
-      rounds.send(); // removed nodes learn that their removal is committed
+      rounds.send(false); // removed nodes learn that their removal is committed
     }
     if (leaves) {
       stepDown();

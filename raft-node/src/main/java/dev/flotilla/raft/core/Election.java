@@ -111,16 +111,15 @@ final class Election {
   }
 
   /** The connection to the leader broke: it is probably dead, so campaign soon. */
-  void onLeaderUnreachable() {
+  void onLeaderUnreachable(boolean afterOthers) {
     if (leaderLost) {
       return;
     }
     leaderLost = true;
     hastyUntilNanos = replica.nowNanos + replica.options.electionTimeoutMaxNanos();
-    deadlineNanos =
-        Math.min(
-            deadlineNanos,
-            bound(replica.nowNanos + draw(0, replica.options.leaderLostElectionNanos())));
+    long spread = replica.options.leaderLostElectionNanos();
+    long wait = draw(0, spread) + (afterOthers ? spread : 0);
+    deadlineNanos = Math.min(deadlineNanos, bound(replica.nowNanos + wait));
   }
 
   void tick() {

@@ -73,10 +73,6 @@ final class HeartbeatRounds {
     return nextHeartbeatNanos;
   }
 
-  boolean heartbeatDue() {
-    return replica.nowNanos >= nextHeartbeatNanos;
-  }
-
   /** Advances by whole periods: a late tick does not shift later heartbeats. */
   void scheduleNextHeartbeat() {
     long period = replica.options.heartbeatNanos();
@@ -84,21 +80,25 @@ final class HeartbeatRounds {
     nextHeartbeatNanos += (late / period + 1) * period;
   }
 
-  /** Starts a round: sends a heartbeat to every follower. */
-  void send() {
+  /**
+   * Starts a round: sends a heartbeat to every follower.
+   *
+   * @param quiesce see {@link Quiescence}
+   */
+  void send(boolean quiesce) {
     round++;
     sentNanos[(int) (round % REMEMBERED)] = replica.nowNanos;
     for (Progress progress : followers.all()) {
-      replica.out.sendNow(heartbeatTo(progress));
+      replica.out.sendNow(heartbeatTo(progress, quiesce));
     }
   }
 
-  private Message.Heartbeat heartbeatTo(Progress progress) {
+  private Message.Heartbeat heartbeatTo(Progress progress, boolean quiesce) {
     // Not the plain commit index: above its match index, the follower's log may differ from ours
     // (H20).
     long commit = Math.min(progress.matchIndex, replica.commitment.index());
     return new Message.Heartbeat(
-        replica.self, progress.node, replica.term(), round, commit, progress.incarnation);
+        replica.self, progress.node, replica.term(), round, commit, progress.incarnation, quiesce);
   }
 
   void answered(Progress progress, long answeredRound) {

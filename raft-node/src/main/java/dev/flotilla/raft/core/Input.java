@@ -73,6 +73,17 @@ public sealed interface Input {
    */
   record SnapshotSent(int peer, boolean success, long index) implements Input {}
 
-  /** The connection to {@code peer} broke, or was missing when a message had to be sent. */
-  record PeerUnreachable(int peer) implements Input {}
+  /**
+   * The connection to {@code peer} broke, or was missing when a message had to be sent.
+   *
+   * @param deferCampaign if that was the leader, others shall campaign first
+   */
+  record PeerUnreachable(int peer, boolean deferCampaign) implements Input {
+    public PeerUnreachable(int peer) {
+      this(peer, false);
+    }
+  }
+
+  /** The node {@code peer} sent a keep-alive. Matters only while the group is quiescent. */
+  record PeerAlive(int peer) implements Input {}
 }

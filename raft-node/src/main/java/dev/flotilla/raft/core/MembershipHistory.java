@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * base.
  */
 final class MembershipHistory {
+  /** Bytes of the log read at a time when a replica starts. */
+  private static final long RECOVERY_PAGE_BYTES = 1 << 20;
+
   private record At(long index, Membership membership) {}
 
   private final List<At> history = new ArrayList<>();
@@ -22,6 +25,27 @@ final class MembershipHistory {
   MembershipHistory(SnapshotMeta base) {
     history.add(new At(base.index(), base.membership()));
     quorum = new Quorum(base.membership());
+  }
+
+  /**
+   * Reads the stored entries once, for their memberships and for what {@code log} keeps of them.
+   */
+  static MembershipHistory recover(LogReader stored, EntryLog log) {
+    MembershipHistory memberships = new MembershipHistory(log.base());
+    long next = log.base().index() + 1;
+    while (next <= log.lastIndex()) {
+      for (Entry entry : stored.read(next, log.lastIndex(), RECOVERY_PAGE_BYTES)) {
+        if (entry.index() != next) {
+          throw new IllegalStateException("log holds entry " + entry.index() + " at " + next);
+        }
+        log.recover(entry);
+        if (entry.kind() == EntryKind.MEMBERSHIP) {
+          memberships.append(next, MembershipCodec.decode(entry.payload()));
+        }
+        next++;
+      }
+    }
+    return memberships;
   }
 
   Membership effective() {

@@ -101,11 +101,19 @@ public sealed interface Message {
    * @param commitIndex min(the receiver's match index, the leader's commit index) (H20)
    * @param toIncarnation the replica that has that match index (H50): another replica of the node
    *     must ignore {@code commitIndex}; 0 for none
+   * @param quiesce the group is idle, and heartbeats may pause; see {@link Quiescence}
    */
-  record Heartbeat(int from, int to, long term, long round, long commitIndex, long toIncarnation)
+  record Heartbeat(
+      int from,
+      int to,
+      long term,
+      long round,
+      long commitIndex,
+      long toIncarnation,
+      boolean quiesce)
       implements Message {
     public Heartbeat(int from, int to, long term, long round, long commitIndex) {
-      this(from, to, term, round, commitIndex, 0);
+      this(from, to, term, round, commitIndex, 0, false);
     }
   }
 

@@ -93,9 +93,16 @@ final class Progress {
     unknownIncarnation = 0;
   }
 
-  /** For status pages. */
-  String stateName() {
-    return differsAt == 0 ? state.name().toLowerCase(Locale.ROOT) : "differs";
+  CoreStatus.PeerStatus status(long nowNanos, boolean caughtUp) {
+    String name = differsAt == 0 ? state.name().toLowerCase(Locale.ROOT) : "differs";
+    return new CoreStatus.PeerStatus(
+        node,
+        name,
+        matchIndex,
+        nextIndex,
+        nowNanos - lastContactNanos,
+        unknownIncarnation,
+        caughtUp);
   }
 
   void pause(long round) {

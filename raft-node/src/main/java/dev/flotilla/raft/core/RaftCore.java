@@ -22,9 +22,6 @@ import java.util.random.RandomGenerator;
  */
 public final class RaftCore {
 
-  /** Bytes of the log read at a time when a replica starts. */
-  private static final long RECOVERY_PAGE_BYTES = 1 << 20;
-
   /**
    * The largest step by which a message raises the term. No group holds so many elections, and
    * without a limit one false message could use up all terms there are.
@@ -49,6 +46,7 @@ public final class RaftCore {
   private final Roles roles;
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;
+  private final Quiescence quiescence;
   private final ReplicationPlan snapshots;
   private final Replication replication;
   private final LeadershipTransfer transfer;
@@ -77,8 +75,7 @@ public final class RaftCore {
   public RaftCore(
       int self, RaftOptions options, RandomGenerator random, Recovered recovered, long nowNanos) {
     EntryLog log = new EntryLog(recovered.log(), options.maxCachedBytes());
-    MembershipHistory memberships = new MembershipHistory(log.base());
-    readThrough(recovered.log(), log, memberships);
+    MembershipHistory memberships = MembershipHistory.recover(recovered.log(), log);
     if (recovered.applied() > log.lastIndex()) {
       throw new IllegalStateException(
           "the state machine covers "
@@ -109,6 +106,7 @@ public final class RaftCore {
     roles = new Roles();
     followers = new ProgressTracker(replica);
     rounds = new HeartbeatRounds(replica, followers);
+    quiescence = new Quiescence(replica, followers, rounds);
     snapshots = new ReplicationPlan(replica, followers);
     replication = new Replication(replica, followers, rounds, snapshots);
     transfer = new LeadershipTransfer(replica, followers);
@@ -123,22 +121,6 @@ public final class RaftCore {
     announcements = new SoftState(replica);
     invariants = new Invariants(replica, followers);
     lastStepNanos = nowNanos;
-  }
-
-  private static void readThrough(LogReader stored, EntryLog log, MembershipHistory memberships) {
-    long next = log.base().index() + 1;
-    while (next <= log.lastIndex()) {
-      for (Entry entry : stored.read(next, log.lastIndex(), RECOVERY_PAGE_BYTES)) {
-        if (entry.index() != next) {
-          throw new IllegalStateException("log holds entry " + entry.index() + " at " + next);
-        }
-        log.recover(entry);
-        if (entry.kind() == EntryKind.MEMBERSHIP) {
-          memberships.append(next, MembershipCodec.decode(entry.payload()));
-        }
-        next++;
-      }
-    }
   }
 
   /**
@@ -160,6 +142,7 @@ public final class RaftCore {
     deadlineKnown = false;
     noticePause();
     handle(input);
+    quiescence.after(input);
     replica.out.writeBallot();
     replica.commitment.announce(replica.log, replica.out);
     refreshPassiveRole();
@@ -175,6 +158,7 @@ public final class RaftCore {
     if (replica.isLeader()
         && !followers.all().isEmpty()
         && replica.nowNanos - lastStepNanos > replica.options.electionTimeoutMinNanos()) {
+      quiescence.wake();
       rounds.afterPause();
       reads.startRound();
     }
@@ -194,7 +178,8 @@ public final class RaftCore {
       case Input.Compact(long index) -> snapshots.compact(index);
       case Input.SnapshotReceived received -> snapshotReceived(received);
       case Input.SnapshotSent sent -> snapshotSent(sent);
-      case Input.PeerUnreachable(int peer) -> peerUnreachable(peer);
+      case Input.PeerUnreachable(int peer, boolean defer) -> peerUnreachable(peer, defer);
+      case Input.PeerAlive(int peer) -> peerAlive(peer);
     }
   }
 
@@ -204,7 +189,7 @@ public final class RaftCore {
       election.tick();
       return;
     }
-    if (followers.all().isEmpty() || !rounds.heartbeatDue()) {
+    if (followers.all().isEmpty() || replica.nowNanos < quiescence.nextHeartbeatNanos()) {
       return;
     }
     if (rounds.quorumLost()) {
@@ -212,7 +197,9 @@ public final class RaftCore {
       return;
     }
     rounds.scheduleNextHeartbeat();
-    reads.startRound();
+    if (!quiescence.replacesHeartbeat(configChange.isSettled() && !transfer.isUnderWay())) {
+      reads.startRound();
+    }
     transfer.onHeartbeat();
     snapshots.compactNow();
     upkeep.advance();
@@ -280,12 +267,21 @@ public final class RaftCore {
     }
   }
 
-  private void peerUnreachable(int peer) {
+  private void peerAlive(int peer) {
+    Progress progress = followers.find(peer);
+    if (quiescence.isPaused() && progress != null) {
+      rounds.heardFrom(progress);
+    } else if (quiescence.isPaused() && peer == replica.leader) {
+      election.heardFromLeader();
+    }
+  }
+
+  private void peerUnreachable(int peer, boolean deferCampaign) {
     Progress progress = followers.find(peer);
     if (progress != null) {
       replication.onUnreachable(progress);
     } else if (peer == replica.leader) {
-      election.onLeaderUnreachable();
+      election.onLeaderUnreachable(deferCampaign);
     }
   }
 
@@ -450,6 +446,7 @@ public final class RaftCore {
       }
       replica.role = passiveRole();
       replica.leader = leader;
+      quiescence.wake();
       election.campaignEnded();
       if (led) {
         // From here on no message of the old term is sent (H16).
@@ -511,7 +508,14 @@ public final class RaftCore {
     if (!replica.isLeader()) {
       return Math.min(deadline, election.deadlineNanos());
     }
-    return followers.all().isEmpty() ? deadline : Math.min(deadline, rounds.nextHeartbeatNanos());
+    return followers.all().isEmpty()
+        ? deadline
+        : Math.min(deadline, quiescence.nextHeartbeatNanos());
+  }
+
+  /** Whether heartbeats pause: the node must send keep-alives, and report those it receives. */
+  public boolean isQuiescent() {
+    return quiescence.isPaused();
   }
 
   /**
@@ -560,15 +564,7 @@ public final class RaftCore {
     long membershipIndex = Math.max(replica.memberships.effectiveIndex(), log.base().index());
     List<CoreStatus.PeerStatus> peers =
         followers.all().stream()
-            .map(progress ->
-                new CoreStatus.PeerStatus(
-                    progress.node,
-                    progress.stateName(),
-                    progress.matchIndex,
-                    progress.nextIndex,
-                    nowNanos - progress.lastContactNanos,
-                    progress.unknownIncarnation,
-                    upkeep.isFit(progress.node)))
+            .map(each -> each.status(nowNanos, upkeep.isFit(each.node)))
             .toList();
     return new CoreStatus(
         replica.role,

@@ -17,6 +17,7 @@ package dev.flotilla.raft.core;
  * @param transferTimeoutNanos a leadership transfer that takes longer fails (H51)
  * @param leaseReads whether lease reads may be answered without a quorum round
  * @param leaseMarginNanos how much shorter than the minimum election timeout a lease is
+ * @param quiesce whether a leader lets heartbeats pause while its group is idle
  */
 public record RaftOptions(
     long heartbeatNanos,
@@ -30,7 +31,8 @@ public record RaftOptions(
     long maxCachedBytes,
     long transferTimeoutNanos,
     boolean leaseReads,
-    long leaseMarginNanos) {
+    long leaseMarginNanos,
+    boolean quiesce) {
 
   private static final long MILLIS = 1_000_000L;
 
@@ -47,7 +49,8 @@ public record RaftOptions(
           8L << 20,
           1_000 * MILLIS,
           false,
-          100 * MILLIS);
+          100 * MILLIS,
+          false);
 
   public RaftOptions {
     if (heartbeatNanos <= 0
@@ -59,5 +62,27 @@ public record RaftOptions(
     if (maxAppendBytes <= 0 || maxInflightBytes < maxAppendBytes || maxInflightAppends < 1) {
       throw new IllegalArgumentException("append and in-flight limits must be positive and nested");
     }
+  }
+
+  public RaftOptions withQuiesce(boolean wanted) {
+    return new RaftOptions(
+        heartbeatNanos,
+        electionTimeoutMinNanos,
+        electionTimeoutMaxNanos,
+        leaderLostElectionNanos,
+        maxAppendBytes,
+        maxInflightBytes,
+        maxInflightAppends,
+        maxUncommittedBytes,
+        maxCachedBytes,
+        transferTimeoutNanos,
+        leaseReads,
+        leaseMarginNanos,
+        wanted);
+  }
+
+  /** Interval of the keep-alives between nodes that share a quiescent group. */
+  public long keepAliveNanos() {
+    return Math.max(heartbeatNanos, electionTimeoutMinNanos / 3);
   }
 }

@@ -93,7 +93,7 @@ final class ReadIndex {
 
   /** Sends a heartbeat round. It also confirms the waiting reads, if they may be served yet. */
   void startRound() {
-    rounds.send();
+    rounds.send(false);
     if (gathering.count > 0 && replica.committedInTerm()) {
       gathering.round = rounds.current();
       gathering.index = replica.commitment.index(); // not below its value when the reads arrived

@@ -2,6 +2,7 @@ package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.core.Message;
+import dev.flotilla.raft.replica.PeerReport;
 import dev.flotilla.raft.request.ClientCall;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,8 +31,7 @@ public final class EventQueue implements ApplyEvent.Listener {
    * @param wallMillis the peer's wall clock; 0 when unknown
    * @param diskLow whether the peer's disk is nearly full
    */
-  record PeerBatch(
-      int from, long wallMillis, boolean diskLow, List<Addressed> messages, long bytes) {}
+  record PeerBatch(int from, PeerReport report, List<Addressed> messages, long bytes) {}
 
   /**
    * @param incarnation of the sending replica; 0 when unknown

@@ -67,6 +67,7 @@ public final class NodeLoop {
   /** When to seal the log, unless it is written to before. */
   private long sealNanos;
 
+  private long keepAliveNanos;
   private boolean stopped;
 
   public NodeLoop(
@@ -88,6 +89,7 @@ public final class NodeLoop {
     this.fatal = fatal;
     this.walLimitNanos = context.nowNanos;
     this.sealNanos = context.nowNanos;
+    this.keepAliveNanos = context.nowNanos;
   }
 
   /**
@@ -134,6 +136,7 @@ public final class NodeLoop {
         replica.proposeWake();
       }
       changes.advance();
+      sendKeepAlives();
       settle();
       sealAtRest();
       peerSet.refresh(replicas.values(), context.nowNanos);
@@ -201,10 +204,15 @@ public final class NodeLoop {
   }
 
   private void receive(EventQueue.PeerBatch batch) {
-    if (batch.wallMillis() > 0) {
-      context.wallClocks.heard(batch.from(), batch.wallMillis(), context.nowNanos);
+    context.heard(batch.from(), batch.report());
+    if (batch.report().keepAlive()) {
+      Input alive = new Input.PeerAlive(batch.from());
+      for (Replica replica : replicas.values()) {
+        if (replica.isQuiescent()) {
+          replica.step(alive);
+        }
+      }
     }
-    context.diskHeard(batch.from(), batch.diskLow());
     for (EventQueue.Addressed addressed : batch.messages()) {
       Replica replica = replicas.get(addressed.group());
       if (replica == null) {
@@ -231,7 +239,17 @@ public final class NodeLoop {
   private void peerDisconnected(int node) {
     for (Replica replica : replicas.values()) {
       if (replica.has(node)) {
-        replica.step(new Input.PeerUnreachable(node));
+        replica.step(new Input.PeerUnreachable(node, context.isColderThan(node)));
+      }
+    }
+  }
+
+  private void sendKeepAlives() {
+    if (context.nowNanos - keepAliveNanos >= 0) {
+      long period = context.options.raft().keepAliveNanos();
+      keepAliveNanos = (Math.floorDiv(context.nowNanos, period) + 1) * period;
+      if (replicas.values().stream().anyMatch(Replica::isQuiescent)) {
+        peerSet.nodes().forEach(context.peers::addKeepAlive);
       }
     }
   }
@@ -364,6 +382,9 @@ public final class NodeLoop {
     }
     for (Replica replica : replicas.values()) {
       deadline = Math.min(deadline, replica.nextDeadlineNanos());
+      if (replica.isQuiescent()) {
+        deadline = Math.min(deadline, keepAliveNanos);
+      }
     }
     if (drain != null) {
       deadline = Math.min(deadline, drain.deadlineNanos());

@@ -7,6 +7,7 @@ import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.Message;
 import dev.flotilla.raft.env.Transport;
+import dev.flotilla.raft.replica.PeerReport;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.raft.wire.MessageCodec;
 import java.util.ArrayList;
@@ -55,10 +56,9 @@ final class NodeReceiver implements Transport.Receiver {
         metrics.peerMessagesRefused.incrementAndGet();
       }
     }
-    if (!messages.isEmpty()
+    if ((!messages.isEmpty() || batch.getKeepAlive())
         && !queue.offerPeer(
-            new EventQueue.PeerBatch(
-                fromNode, batch.getWallMillis(), batch.getDiskLow(), messages, bytes))) {
+            new EventQueue.PeerBatch(fromNode, PeerReport.of(batch), messages, bytes))) {
       metrics.peerBatchesDropped.incrementAndGet();
     }
   }

@@ -6,6 +6,7 @@ import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.replica.Replica;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -57,6 +58,11 @@ public final class PeerSet {
       told = next;
       transport.connect(new TreeMap<>(next));
     }
+  }
+
+  /** The other members of all groups. */
+  Set<Integer> nodes() {
+    return needed.keySet();
   }
 
   private SortedMap<Integer, String> needed(Collection<Replica> replicas) {

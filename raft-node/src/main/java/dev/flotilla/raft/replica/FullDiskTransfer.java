@@ -37,7 +37,8 @@ final class FullDiskTransfer {
     CoreStatus status = replica.status();
     status.peers().stream()
         .filter(peer -> status.membership().voters().contains(peer.node()))
-        .filter(peer -> peer.matchIndex() == status.lastIndex() && context.hasRoom(peer.node()))
+        .filter(peer ->
+            peer.matchIndex() == status.lastIndex() && !context.reportOf(peer.node()).diskLow())
         .min(Comparator.comparingLong(CoreStatus.PeerStatus::sinceContactNanos))
         .ifPresent(peer -> {
           log.warn(

@@ -9,6 +9,7 @@ import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.wire.MessageCodec;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One pass's messages to peers, in two queues: those that can be sent at once, and those that must
@@ -27,10 +28,11 @@ public final class PeerOutbox {
   private final Transport transport;
   private final Clock clock;
   private final DiskSpaceMonitor disk;
-  private final Map<Integer, Heap> immediate = new TreeMap<>();
-  private final Map<Integer, Heap> afterDurable = new TreeMap<>();
+  private final long startedNanos;
+  private final Map<Integer, Pending> immediate = new TreeMap<>();
+  private final Map<Integer, Pending> afterDurable = new TreeMap<>();
 
-  private static final class Heap {
+  private static final class Pending {
     private MessageBatch.Builder batch = MessageBatch.newBuilder();
     private long bytes;
   }
@@ -42,6 +44,18 @@ public final class PeerOutbox {
     this.transport = transport;
     this.clock = clock;
     this.disk = disk;
+    this.startedNanos = clock.nanoTime();
+  }
+
+  int uptimeMillis() {
+    return Math.clamp(
+        TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startedNanos),
+        0,
+        PeerReport.MAX_UPTIME_MILLIS);
+  }
+
+  public void addKeepAlive(int node) {
+    immediate.computeIfAbsent(node, peer -> new Pending()).batch.setKeepAlive(true);
   }
 
   boolean isConnected(int node) {
@@ -58,20 +72,24 @@ public final class PeerOutbox {
 
   /** See {@link #addImmediate}. */
   void addAfterDurable(int group, Message message, long incarnation, long groupMillis) {
-    Heap heap = afterDurable.computeIfAbsent(message.to(), peer -> new Heap());
+    Pending pending = afterDurable.computeIfAbsent(message.to(), peer -> new Pending());
     // Never sent early, whatever the size: only replies and votes wait for the disk, and they are
     // small.
-    heap.batch.addMessages(MessageCodec.encode(group, message, incarnation, groupMillis));
+    pending.batch.addMessages(MessageCodec.encode(group, message, incarnation, groupMillis));
   }
 
   private void add(
-      Map<Integer, Heap> heaps, int group, Message message, long incarnation, long groupMillis) {
-    Heap heap = heaps.computeIfAbsent(message.to(), peer -> new Heap());
+      Map<Integer, Pending> queues,
+      int group,
+      Message message,
+      long incarnation,
+      long groupMillis) {
+    Pending pending = queues.computeIfAbsent(message.to(), peer -> new Pending());
     RaftMessage encoded = MessageCodec.encode(group, message, incarnation, groupMillis);
-    heap.batch.addMessages(encoded);
-    heap.bytes += sizeOf(message);
-    if (heap.bytes >= BATCH_BYTES) {
-      send(message.to(), heap);
+    pending.batch.addMessages(encoded);
+    pending.bytes += sizeOf(message);
+    if (pending.bytes >= BATCH_BYTES) {
+      send(message.to(), pending);
     }
   }
 
@@ -81,28 +99,30 @@ public final class PeerOutbox {
 
   /** Sends both queues together. Call only when all writes so far are durable. */
   public void sendAll() {
-    for (Map.Entry<Integer, Heap> held : afterDurable.entrySet()) {
-      Heap heap = held.getValue();
-      if (heap.batch.getMessagesCount() > 0) {
-        Heap now = immediate.computeIfAbsent(held.getKey(), peer -> new Heap());
-        now.batch.addAllMessages(heap.batch.getMessagesList());
-        heap.batch = MessageBatch.newBuilder();
+    for (Map.Entry<Integer, Pending> held : afterDurable.entrySet()) {
+      Pending pending = held.getValue();
+      if (pending.batch.getMessagesCount() > 0) {
+        Pending now = immediate.computeIfAbsent(held.getKey(), peer -> new Pending());
+        now.batch.addAllMessages(pending.batch.getMessagesList());
+        pending.batch = MessageBatch.newBuilder();
       }
     }
     sendImmediate();
   }
 
-  private void send(int peer, Heap heap) {
-    if (heap.batch.getMessagesCount() == 0) {
+  private void send(int peer, Pending pending) {
+    if (pending.batch.getMessagesCount() == 0 && !pending.batch.getKeepAlive()) {
       return;
     }
     MessageBatch batch =
-        heap.batch
+        pending
+            .batch
             .setWallMillis(clock.wallMillis())
+            .setUptimeMillis(uptimeMillis())
             .setDiskLow(disk.isLow(clock.nanoTime()))
             .build();
-    heap.batch = MessageBatch.newBuilder();
-    heap.bytes = 0;
+    pending.batch = MessageBatch.newBuilder();
+    pending.bytes = 0;
     transport.send(peer, batch);
   }
 

@@ -171,6 +171,10 @@ public final class Replica implements Effects {
     return entries;
   }
 
+  public boolean isQuiescent() {
+    return !end.hasFailed() && core.isQuiescent();
+  }
+
   public boolean has(int node) {
     return !end.hasFailed() && status().membership().contains(node);
   }
@@ -313,7 +317,8 @@ public final class Replica implements Effects {
     boolean running = status().transferring();
     transferWaiters.add(waiter);
     if (!running) {
-      step(new Input.TransferLeadership(target));
+      int successor = target != 0 ? target : WarmSuccessor.of(status(), context);
+      step(new Input.TransferLeadership(successor));
     }
   }
 

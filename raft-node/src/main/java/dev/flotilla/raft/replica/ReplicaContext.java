@@ -7,8 +7,8 @@ import dev.flotilla.raft.apply.Applier;
 import dev.flotilla.raft.apply.SnapshotWorker;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.request.ReplyOutbox;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 
 /** Shared by the loop and its replicas. The loop's thread only. */
 public final class ReplicaContext {
@@ -23,8 +23,8 @@ public final class ReplicaContext {
   public final WallClocks wallClocks;
   public final ReplyOutbox replies = new ReplyOutbox();
 
-  /** Other nodes whose disks are nearly full. */
-  private final Set<Integer> lowDisks = new HashSet<>();
+  /** The last report of each other node. */
+  private final Map<Integer, PeerReport> reports = new HashMap<>();
 
   /** The time of all inputs of one pass; updated after the disk write. */
   public long nowNanos;
@@ -50,15 +50,19 @@ public final class ReplicaContext {
     this.nowNanos = clock.nanoTime();
   }
 
-  public void diskHeard(int node, boolean low) {
-    if (low) {
-      lowDisks.add(node);
-    } else {
-      lowDisks.remove(node);
+  public void heard(int node, PeerReport report) {
+    reports.put(node, report);
+    if (report.wallMillis() > 0) {
+      wallClocks.heard(node, report.wallMillis(), nowNanos);
     }
   }
 
-  boolean hasRoom(int node) {
-    return !lowDisks.contains(node);
+  PeerReport reportOf(int node) {
+    return reports.getOrDefault(node, PeerReport.NONE);
+  }
+
+  /** Whether this node started long after the other one, and is still slow. */
+  public boolean isColderThan(int node) {
+    return reportOf(node).isWarmerThan(peers.uptimeMillis());
   }
 }

@@ -230,7 +230,7 @@ public final class GrpcTransport implements Transport {
    * sent.
    */
   private void sendInParts(PeerLink<MessageBatch> link, MessageBatch batch) {
-    MessageBatch.Builder part = MessageBatch.newBuilder();
+    MessageBatch.Builder part = batch.toBuilder().clearMessages();
     long bytes = 0;
     for (RaftMessage message : batch.getMessagesList()) {
       int size = message.getSerializedSize();
@@ -247,7 +247,7 @@ public final class GrpcTransport implements Transport {
       }
       if (bytes > 0 && bytes + size > Network.BATCH_BYTES) {
         link.send(part.build());
-        part = MessageBatch.newBuilder();
+        part.clearMessages();
         bytes = 0;
       }
       part.addMessages(message);

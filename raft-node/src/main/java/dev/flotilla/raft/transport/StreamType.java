@@ -56,7 +56,7 @@ sealed interface StreamType<M> {
 
     @Override
     public int count(MessageBatch message) {
-      return message.getMessagesCount();
+      return message.getMessagesCount() + (message.getKeepAlive() ? 1 : 0);
     }
 
     @Override

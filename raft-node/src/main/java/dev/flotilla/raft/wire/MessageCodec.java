@@ -61,7 +61,8 @@ public final class MessageCodec {
           wire.getHeartbeatBuilder()
               .setRound(m.round())
               .setCommitIndex(m.commitIndex())
-              .setToIncarnation(m.toIncarnation());
+              .setToIncarnation(m.toIncarnation())
+              .setQuiesce(m.quiesce());
       case Message.HeartbeatReply m -> wire.getHeartbeatReplyBuilder().setRound(m.round());
       case Message.TimeoutNow m -> wire.getTimeoutNowBuilder().setLastIndex(m.lastIndex());
       case Message.LogDiffers m -> wire.getLogDiffersBuilder().setIndex(m.index());
@@ -220,7 +221,13 @@ public final class MessageCodec {
     return negative(body.getRound(), body.getCommitIndex())
         ? null
         : new Message.Heartbeat(
-            from, to, term, body.getRound(), body.getCommitIndex(), body.getToIncarnation());
+            from,
+            to,
+            term,
+            body.getRound(),
+            body.getCommitIndex(),
+            body.getToIncarnation(),
+            body.getQuiesce());
   }
 
   private static @Nullable Message decodeHeartbeatReply(

@@ -73,7 +73,8 @@ class RandomScheduleTest {
             random.nextInt(2_000),
             400 * MILLIS,
             leases,
-            30 * MILLIS);
+            30 * MILLIS,
+            false);
     CoreCluster cluster =
         new CoreCluster(seed, options, NODES, Membership.ofVoters(Set.of(1, 2, 3)));
     try {

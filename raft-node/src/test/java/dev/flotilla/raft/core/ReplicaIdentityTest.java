@@ -238,11 +238,11 @@ class ReplicaIdentityTest {
   void h50AHeartbeatForTheReplicaBeforeDoesNotMoveTheCommitIndex() {
     TestReplica fresh = replica(2, Membership.ofVoters(Set.of(1, 2, 3)), ReplicaIdentity.of(21));
     fresh.append(3, 4, 0, 0, 0, 4, 4); // of a leader deposed since
-    fresh.receive(new Heartbeat(1, 2, 5, 1, 2, 20), 10);
+    fresh.receive(new Heartbeat(1, 2, 5, 1, 2, 20, false), 10);
     assertThat(fresh.status().commitIndex()).isZero();
-    fresh.receive(new Heartbeat(1, 2, 5, 2, 9, 20), 10);
+    fresh.receive(new Heartbeat(1, 2, 5, 2, 9, 20, false), 10);
     fresh.receive(new AppendEntries(1, 2, 5, 0, 0, 0, 1, List.of(TestReplica.entry(1, 5))), 10);
-    fresh.receive(new Heartbeat(1, 2, 5, 3, 1, 21), 10);
+    fresh.receive(new Heartbeat(1, 2, 5, 3, 1, 21, false), 10);
     assertThat(fresh.status().commitIndex()).isEqualTo(1);
   }
 

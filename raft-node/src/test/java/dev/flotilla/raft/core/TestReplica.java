@@ -25,7 +25,8 @@ final class TestReplica {
         500,
         1_000 * MILLIS,
         leases,
-        100 * MILLIS);
+        100 * MILLIS,
+        false);
   }
 
   final int self;

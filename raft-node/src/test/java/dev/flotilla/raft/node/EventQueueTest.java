@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.core.Message;
+import dev.flotilla.raft.replica.PeerReport;
 import dev.flotilla.raft.request.ClientCall;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,7 @@ final class EventQueueTest {
   private static EventQueue.PeerBatch peerBatch(long bytes) {
     Message message = new Message.HeartbeatReply(2, 1, 1, 1);
     return new EventQueue.PeerBatch(
-        2, 0, false, List.of(new EventQueue.Addressed(1, message, 0, 0)), bytes);
+        2, PeerReport.NONE, List.of(new EventQueue.Addressed(1, message, 0, 0)), bytes);
   }
 
   @Test

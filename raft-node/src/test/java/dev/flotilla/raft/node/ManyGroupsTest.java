@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.raft.core.RaftOptions;
 import java.io.IOException;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Groups share nodes, disks and connections, and nothing of what makes a leader. */
 final class ManyGroupsTest {
+  private static final int GROUPS = 12;
 
   private static boolean isLedByAnother(RuntimeCluster cluster, int group, int old) {
     return cluster.nodes.keySet().stream()
@@ -50,20 +53,59 @@ final class ManyGroupsTest {
     }
   }
 
-  /** H56: no group sleeps, so a leader that is gone without a sign is missed by each of them. */
+  /** Twelve groups on three nodes, idle for ten seconds. */
+  private static RuntimeCluster quiescent(long seed) throws IOException {
+    RuntimeCluster cluster = new RuntimeCluster(seed, 3, GROUPS);
+    cluster.raft = RaftOptions.DEFAULT.withQuiesce(true);
+    cluster.startAll();
+    groups().forEach(cluster::awaitLeader);
+    cluster.run(10_000);
+    return cluster;
+  }
+
+  private static IntStream groups() {
+    return IntStream.rangeClosed(1, GROUPS);
+  }
+
+  private static List<Long> terms(RuntimeCluster cluster) {
+    return groups().mapToObj(group -> cluster.replica(1, group).getTerm()).toList();
+  }
+
+  @Test
+  void quiescentGroupsSendLittleAndKeepTheirLeaders() throws IOException {
+    try (RuntimeCluster cluster = quiescent(6)) {
+      List<Long> terms = terms(cluster);
+      long sent = cluster.network.sentBy(1);
+      cluster.run(20_000);
+      assertThat((cluster.network.sentBy(1) - sent) / 20).as("batches a second").isLessThan(16);
+      cluster.write("set a 1");
+      cluster.run(1_000);
+      assertThat(cluster.read("get a")).isEqualTo("1");
+      assertThat(cluster.statesAreEqual(1)).isTrue();
+      assertThat(terms(cluster)).isEqualTo(terms);
+    }
+  }
+
+  /** H56: without its keep-alives a node is missed as soon as without its heartbeats. */
   @Test
   void h56IdleGroupsMissALeaderThatIsGoneWithoutASign() throws IOException {
-    try (RuntimeCluster cluster = new RuntimeCluster(6, 3, 12)) {
-      cluster.startAll();
-      IntStream.rangeClosed(1, 12).forEach(cluster::awaitLeader);
-      cluster.run(10_000);
+    try (RuntimeCluster cluster = quiescent(6)) {
       int gone = cluster.leaderNow(1);
       cluster.network.isolate(gone);
-      cluster.await(
-          "leaders of all groups among the others",
-          5_000,
-          () ->
-              IntStream.rangeClosed(1, 12).allMatch(group -> isLedByAnother(cluster, group, gone)));
+      cluster.run(1_200);
+      assertThat(groups())
+          .allMatch(group -> isLedByAnother(cluster, group, gone))
+          .noneMatch(group -> cluster.replica(gone, group).getRole() == Role.ROLE_LEADER);
+    }
+  }
+
+  @Test
+  void aQuiescentLeaderTransfersItsLeadership() throws IOException {
+    try (RuntimeCluster cluster = quiescent(8)) {
+      int target = cluster.followerOf(cluster.leaderNow(1));
+      handOver(cluster, 1, target);
+      cluster.run(10_000);
+      assertThat(cluster.leaderNow(1)).isEqualTo(target);
     }
   }
 }

@@ -133,7 +133,8 @@ final class ServingTest {
             defaults.maxCachedBytes(),
             defaults.transferTimeoutNanos(),
             true,
-            defaults.leaseMarginNanos());
+            defaults.leaseMarginNanos(),
+            false);
     try (cluster) {
       cluster.startAll();
       cluster.write("set a 1");

@@ -354,6 +354,7 @@ public final class InvariantChecker implements RunObserver {
 
   @Override
   public void arriving(Host host, MessageBatch batch) {
+    marks.hitIf(batch.getKeepAlive(), Mark.GROUP_QUIESCENT);
     for (RaftMessage message : batch.getMessagesList()) {
       ReplicaChecks replica = replica(host.id(), message.getGroup());
       if (message.hasHeartbeatReply()) {

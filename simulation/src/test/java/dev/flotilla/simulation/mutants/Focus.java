@@ -310,7 +310,8 @@ enum Focus {
               raft.maxCachedBytes(),
               400 * MILLIS,
               leases,
-              40 * MILLIS);
+              40 * MILLIS,
+              raft.quiesce());
       return this;
     }
 

@@ -37,7 +37,7 @@ public class FollowerStepBenchmark extends MicroBenchmark {
   @Benchmark
   public long heartbeat() {
     follower.receive(
-        new Message.Heartbeat(2, 1, Replicas.TERM, ++round, 0, Replicas.incarnation(1)));
+        new Message.Heartbeat(2, 1, Replicas.TERM, ++round, 0, Replicas.incarnation(1), false));
     return follower.sent();
   }
 }

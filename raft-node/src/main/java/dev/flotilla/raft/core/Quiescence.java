@@ -1,0 +1,127 @@
+package dev.flotilla.raft.core;
+
+/**
+ * Lets an idle group go without heartbeats, so that a node can host many. Meanwhile the nodes send
+ * each other one keep-alive for all their groups ({@link Input.PeerAlive}).
+ *
+ * <p>The leader announces the pause in a heartbeat, and begins it when every follower has answered.
+ * A keep-alive then counts as contact on both sides, and the usual timeouts find a dead node (H56).
+ * It names no group and no term, so it confirms no read and extends no lease. Nor does it prove
+ * that the other <em>replica</em> still works (H55): a pause is limited, and only another heartbeat
+ * renews it.
+ */
+final class Quiescence {
+  /** The longest pause, in maximum election timeouts. */
+  private static final int PAUSE_TIMEOUTS = 4;
+
+  private final ReplicaState replica;
+  private final ProgressTracker followers;
+  private final HeartbeatRounds rounds;
+
+  /** End of the pause; {@link Progress#NEVER} while there is none. */
+  private long untilNanos = Progress.NEVER;
+
+  /** Leader: something happened since the last regular heartbeat. */
+  private boolean active = true;
+
+  /** Leader: the first round that announced the next pause. */
+  private long announcedRound = HeartbeatRounds.NO_ROUND;
+
+  Quiescence(ReplicaState replica, ProgressTracker followers, HeartbeatRounds rounds) {
+    this.replica = replica;
+    this.followers = followers;
+    this.rounds = rounds;
+  }
+
+  boolean isPaused() {
+    return replica.nowNanos < untilNanos;
+  }
+
+  void wake() {
+    active = true;
+    announcedRound = HeartbeatRounds.NO_ROUND;
+    untilNanos = Progress.NEVER;
+  }
+
+  /**
+   * Called after every input: begins a follower's pause, and ends any pause for which work came.
+   */
+  void after(Input input) {
+    if (replica.isLeader()) {
+      if (isWork(input)) {
+        wake();
+      }
+    } else if (input instanceof Input.Receive(Message message, _)
+        && message.from() == replica.leader) {
+      boolean announced =
+          message instanceof Message.Heartbeat heartbeat
+              && heartbeat.quiesce()
+              && heartbeat.term() == replica.term();
+      untilNanos = announced ? replica.nowNanos + pauseNanos() : Progress.NEVER;
+    } else if (replica.leader == 0
+        || (input instanceof Input.PeerUnreachable(int peer, _) && peer == replica.leader)) {
+      wake();
+    }
+  }
+
+  private static boolean isWork(Input input) {
+    return switch (input) {
+      case Input.Tick _, Input.PeerAlive _, Input.Applied _ -> false;
+      case Input.Receive(Message message, _) -> !(message instanceof Message.HeartbeatReply);
+      default -> true;
+    };
+  }
+
+  /**
+   * The leader's regular heartbeat is due. In an idle group this method announces a pause with it,
+   * or begins the pause. Returns false when the group needs an ordinary heartbeat.
+   *
+   * @param settled neither members nor leader are about to change
+   */
+  boolean replacesHeartbeat(boolean settled) {
+    boolean idle = replica.options.quiesce() && !active && settled && allAreUpToDate();
+    active = false;
+    untilNanos = Progress.NEVER;
+    if (!idle) {
+      announcedRound = HeartbeatRounds.NO_ROUND;
+    } else if (announcedRound == HeartbeatRounds.NO_ROUND) {
+      rounds.send(true);
+      announcedRound = rounds.current();
+    } else if (followers.all().stream().anyMatch(each -> each.ackedRound < announcedRound)) {
+      rounds.send(true);
+    } else {
+      // All pauses of a node end together, so that their heartbeats share a message.
+      untilNanos = (Math.floorDiv(replica.nowNanos, pauseNanos()) + 1) * pauseNanos();
+      announcedRound = HeartbeatRounds.NO_ROUND;
+    }
+    return idle;
+  }
+
+  private boolean allAreUpToDate() {
+    long last = replica.log.lastIndex();
+    return replica.commitment.index() == last
+        && replica.memberships.effective().learners().isEmpty()
+        && replica.nowNanos < silentNanos()
+        && followers.all().stream().allMatch(each -> each.matchIndex == last);
+  }
+
+  /** When the leader's next regular heartbeat is due. */
+  long nextHeartbeatNanos() {
+    return untilNanos == Progress.NEVER
+        ? rounds.nextHeartbeatNanos()
+        : Math.max(rounds.nextHeartbeatNanos(), Math.min(untilNanos, silentNanos()));
+  }
+
+  /** When the first follower counts as missing. */
+  private long silentNanos() {
+    long oldest = replica.nowNanos;
+    for (Progress progress : followers.all()) {
+      oldest = Math.min(oldest, progress.lastContactNanos);
+    }
+    return oldest + replica.options.electionTimeoutMinNanos();
+  }
+
+  private long pauseNanos() {
+    return PAUSE_TIMEOUTS * replica.options.electionTimeoutMaxNanos();
+  }
+}
