@@ -40,6 +40,12 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
+    <!-- BoringSSL encrypts at full speed from the first request; where it does not load, the JDK's TLS is used. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative-boringssl-static</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- Jackson reads and writes the cluster file, as records. -->
     <dependency>
       <groupId>tools.jackson.dataformat</groupId>
@@ -214,6 +220,7 @@
                   <executable>${project.basedir}/../flotilla</executable>
                   <arguments>
                     <argument>rehearse</argument>
+                    <argument>processes</argument>
                   </arguments>
                 </configuration>
               </execution>

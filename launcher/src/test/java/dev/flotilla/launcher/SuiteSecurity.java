@@ -21,6 +21,7 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
@@ -56,8 +57,10 @@ public final class SuiteSecurity {
     NODE
   }
 
+  private record Contexts(SslContext grpc, SSLContext jdk) {}
+
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Map<Party, JdkSslContext> TLS = new EnumMap<>(Party.class);
+  private static final Map<Party, Contexts> TLS = new EnumMap<>(Party.class);
   private static ClusterConfig config;
   private static String token;
 
@@ -76,10 +79,14 @@ public final class SuiteSecurity {
         .createMissing(config, holders, List.of(), Duration.ofDays(365), Instant.now());
     SslContextBuilder anonymous =
         SslContextBuilder.forClient().trustManager(tls.authorities().toFile());
-    TLS.put(
-        Party.USER, (JdkSslContext) GrpcSslContexts.configure(anonymous, SslProvider.JDK).build());
+    JdkSslContext user =
+        (JdkSslContext) GrpcSslContexts.configure(anonymous, SslProvider.JDK).build();
+    TLS.put(Party.USER, new Contexts(user, user.context()));
     Map.of(Party.CLIENT, "client-tests", Party.ADMIN, "admin", Party.NODE, "n1")
-        .forEach((party, name) -> TLS.put(party, (JdkSslContext) credentials(name).forClient()));
+        .forEach((party, name) -> {
+          Credentials own = credentials(name);
+          TLS.put(party, new Contexts(own.forClient(), own.sslContext()));
+        });
   }
 
   /** Closing only stops the reading of the files, which do not change. */
@@ -117,7 +124,7 @@ public final class SuiteSecurity {
   }
 
   private static SSLContext context(Party party) {
-    return TLS.get(party).context();
+    return TLS.get(party).jdk();
   }
 
   public static String url(String address) {
@@ -155,7 +162,7 @@ public final class SuiteSecurity {
       metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
       channel.intercept(MetadataUtils.newAttachHeadersInterceptor(metadata));
     }
-    return channel.sslContext(TLS.get(party)).build();
+    return channel.sslContext(TLS.get(party).grpc()).build();
   }
 
   /** With a certificate of the role {@code client}. */

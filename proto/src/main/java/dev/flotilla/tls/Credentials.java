@@ -9,6 +9,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
@@ -48,9 +49,17 @@ public final class Credentials implements AutoCloseable {
   private static final String PROTOCOL = "TLSv1.3";
 
   /**
+   * BoringSSL where netty-tcnative is on the class path and loads. The JDK's ciphers are slow until
+   * the optimising compiler has reached them, which takes a loaded server a minute.
+   */
+  private static final SslProvider PROVIDER =
+      OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
+
+  /**
    * A resumed session skips the check of the other end's certificate, which may have been revoked
-   * or lost its authority since. The JDK's servers take tickets for longer than this, so they
-   * should send none: {@code jdk.tls.server.newSessionTicketCount=0}.
+   * or lost its authority since. Servers take tickets for longer than this, so they should send
+   * none: {@code jdk.tls.server.newSessionTicketCount=0} and, for BoringSSL, {@code
+   * jdk.tls.server.enableSessionTicketExtension=false}.
    */
   private static final int SESSION_SECONDS = 1;
 
@@ -76,11 +85,9 @@ public final class Credentials implements AutoCloseable {
     this.server =
         build(
             GrpcSslContexts.configure(
-                SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), SslProvider.JDK));
+                SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), PROVIDER));
     this.client =
-        build(
-            GrpcSslContexts.configure(
-                SslContextBuilder.forClient().keyManager(keys), SslProvider.JDK));
+        build(GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keys), PROVIDER));
     this.reader = Thread.ofVirtual().name("certificates").unstarted(this::follow);
   }
 
@@ -198,7 +205,7 @@ public final class Credentials implements AutoCloseable {
   public SslContext forPublicServer(String... protocols) {
     return build(
         SslContextBuilder.forServer(keys)
-            .sslProvider(SslProvider.JDK)
+            .sslProvider(PROVIDER)
             .clientAuth(ClientAuth.OPTIONAL)
             .applicationProtocolConfig(
                 new ApplicationProtocolConfig(

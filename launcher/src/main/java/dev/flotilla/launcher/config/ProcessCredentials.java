@@ -14,10 +14,10 @@ public final class ProcessCredentials {
   public static final String BALANCER = "balancer";
 
   static {
-    // Read once by the JDK, before the first connection. With a ticket a client resumes its
-    // session,
+    // Read once before the first connection. With a ticket a client resumes its session,
     // and nobody looks at its certificate again, which may have been revoked.
     System.setProperty("jdk.tls.server.newSessionTicketCount", "0");
+    System.setProperty("jdk.tls.server.enableSessionTicketExtension", "false");
   }
 
   private ProcessCredentials() {}

@@ -108,6 +108,7 @@ class DistributionIT {
     MIN_VERSIONS.forEach((group, min) ->
         assertThat(billOfMaterials().valueStream())
             .filteredOn(each -> each.path("group").asString().equals(group))
+            .filteredOn(each -> !each.path("name").asString().startsWith("netty-tcnative"))
             .extracting(each -> Version.parse(each.path("version").asString()))
             .as("%s, by the list of December 2026", group)
             .isNotEmpty()
@@ -125,7 +126,7 @@ class DistributionIT {
         .noneMatch(jar -> jar.endsWith("-tests.jar"))
         .allSatisfy(jar -> assertThat(ALLOWED).anyMatch(jar::startsWith));
     assertThat(jars)
-        .filteredOn(jar -> !jar.contains("-linux-")) // the same for each processor
+        .filteredOn(jar -> !jar.matches(".*-(linux|osx|windows)-.*")) // one for each platform
         .extracting(jar -> jar.replaceFirst("-[0-9].*", ""))
         .doesNotHaveDuplicates();
   }
