@@ -1,6 +1,7 @@
 package dev.flotilla.launcher;
 
 import dev.flotilla.launcher.commands.CommandTree;
+import dev.flotilla.launcher.node.CompilerPriority;
 import dev.flotilla.launcher.terminal.CheckedOutput;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.FileDescriptor;
@@ -26,6 +27,10 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    // First of all: with a start cache the compiler is busy before this method begins.
+    if (Boolean.getBoolean("flotilla.lowerCompiler")) {
+      CompilerPriority.lower();
+    }
     CheckedOutput output = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(

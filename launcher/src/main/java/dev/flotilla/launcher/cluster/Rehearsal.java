@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.management.CompilationMXBean;
-import java.lang.management.ManagementFactory;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Duration;
@@ -13,13 +11,17 @@ import java.util.Base64;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Load of all kinds on a cluster in this process, whose JVM records what it loads and which methods
- * are hot. With that start cache later starts compile these methods first.
+ * Load of all kinds on a cluster whose JVMs record what they load and which methods are hot. With
+ * that start cache later starts compile these methods first.
  */
 public final class Rehearsal {
+  /** A JVM writes its record when it ends. */
+  public static final Duration STOP_BUDGET = Duration.ofMinutes(2);
+
   private static final int CONNECTIONS = 32;
 
   /** The JVM calls a method hot after 5,000 calls. Every round makes six requests. */
@@ -44,7 +46,7 @@ public final class Rehearsal {
 
   /** Whether this process was started for a rehearsal only. */
   public static boolean isWanted() {
-    return Boolean.getBoolean("flotilla.rehearsal");
+    return System.getenv("FLOTILLA_REHEARSAL") != null;
   }
 
   /**
@@ -60,18 +62,28 @@ public final class Rehearsal {
               round < ROUNDS && System.nanoTime() < endNanos;
               round = begun.getAndIncrement()) {
             round("key" + round);
+            if (round == ROUNDS / 2) {
+              // A node's cache must know the work of both a leader and a follower.
+              send("POST", balancer + "/api/step-down", "application/json", "{\"group\":\"g1\"}");
+            }
           }
         });
       }
     }
-    // The compiler works on after the load. It reports no end, only the time that it has used.
-    CompilationMXBean compiler = ManagementFactory.getCompilationMXBean();
-    long before;
+    // The compilers work on after the load. They report no end, but then the processes get idle.
+    Duration before;
     do {
-      before = compiler.getTotalCompilationTime();
+      before = processorTime();
       Thread.sleep(PAUSE);
-    } while (compiler.getTotalCompilationTime() - before > PAUSE.toMillis() / 10
+    } while (processorTime().minus(before).compareTo(PAUSE.dividedBy(2)) > 0
         && System.nanoTime() < endNanos);
+  }
+
+  private static Duration processorTime() {
+    ProcessHandle self = ProcessHandle.current();
+    return Stream.concat(Stream.of(self), self.children())
+        .flatMap(process -> process.info().totalCpuDuration().stream())
+        .reduce(Duration.ZERO, Duration::plus);
   }
 
   private void round(String key) {

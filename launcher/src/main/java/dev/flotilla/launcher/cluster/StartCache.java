@@ -18,12 +18,13 @@ public final class StartCache {
   /** Returns immediately. Does nothing unless the start script found no cache. */
   public static void makeInBackground() {
     String script = StartScript.path();
-    if (script == null || !Boolean.getBoolean("flotilla.makeStartCache")) {
+    String missing = System.getProperty("flotilla.rehearse");
+    if (script == null || missing == null) {
       return;
     }
     try {
       Process making =
-          new ProcessBuilder(List.of(script, "rehearse"))
+          new ProcessBuilder(List.of(script, "rehearse", missing))
               .redirectInput(new File("/dev/null"))
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .redirectError(ProcessBuilder.Redirect.DISCARD)

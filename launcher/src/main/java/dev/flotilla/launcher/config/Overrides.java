@@ -22,6 +22,7 @@ public final class Overrides {
       Set.of(
           "FLOTILLA_JAVA_OPTS",
           "FLOTILLA_PREPARED",
+          "FLOTILLA_REHEARSAL",
           "FLOTILLA_START_CACHE",
           "FLOTILLA_SUPERVISED",
           "FLOTILLA_CA",

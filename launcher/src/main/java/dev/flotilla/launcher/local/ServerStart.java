@@ -1,9 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.cluster.Rehearsal;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.node.CompilerPriority;
 import dev.flotilla.launcher.node.LogFiles;
 import dev.flotilla.launcher.node.PrivateDirectory;
 import dev.flotilla.launcher.node.StopSignals;
@@ -50,9 +48,6 @@ final class ServerStart {
               + directory
               + "; close it with: chmod o-rwx "
               + directory);
-    }
-    if (!Rehearsal.isWanted()) {
-      CompilerPriority.lower();
     }
     StopSignals signals = StopSignals.install();
     if (supervised) {

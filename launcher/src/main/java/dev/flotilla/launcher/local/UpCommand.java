@@ -73,7 +73,8 @@ public final class UpCommand implements Callable<Integer> {
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
 
   /** After Ctrl-C the process ends in less than five seconds, including the JVM's exit. */
-  private static final Duration STOP_BUDGET = Duration.ofSeconds(4);
+  private static final Duration STOP_BUDGET =
+      Rehearsal.isWanted() ? Rehearsal.STOP_BUDGET : Duration.ofSeconds(4);
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 

@@ -73,6 +73,27 @@ class EtcdFailoverIT {
     }
   }
 
+  /** Without the load of watchers a node is back in time for the next kill. */
+  @Test
+  void thereIsOneLeaderThroughAKillEveryFiveSeconds(TestReporter figures) throws Exception {
+    try (TestCluster cluster =
+            TestCluster.start(temp.resolve("data"), "--processes", "--groups", "1");
+        Candidates candidates =
+            new Candidates(
+                10, cluster.file().nodes().stream().map(ClusterFile.NodeEntry::grpc).toList())) {
+      long beginNanos = System.nanoTime();
+      for (int kill = 1; kill <= KILLS; kill++) {
+        String leader = cluster.awaitLeaderOf("etcd");
+        cluster.kill(leader);
+        cluster.startNode(leader);
+        cluster.awaitCaughtUp();
+        Thread.sleep(APART.multipliedBy(kill).minusNanos(System.nanoTime() - beginNanos));
+      }
+      long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beginNanos);
+      figures.publishEntry("%d kills in %d s: %s".formatted(KILLS, seconds, candidates.finish()));
+    }
+  }
+
   /** Says how far apart the kills were, in a line. */
   private static String killLeaders(TestCluster cluster, ShardedWatchers sharded)
       throws IOException, InterruptedException {
