@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -98,6 +99,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private static final int LARGE_IDLE_MILLIS = 30_000;
   private static final long FIRST_BACKOFF_NANOS = 10_000_000L;
   private static final long TICK_NANOS = 10_000_000L;
+  private static final long MAX_TICK_NANOS = 500_000_000L;
   private static final int WHEEL_SLOTS = 1_024;
 
   private final NodeAddress address;
@@ -122,6 +124,11 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private @Nullable ExchangeStream stream;
   private boolean clusterNamed;
   private boolean ticking;
+  private long lastIdAtTick;
+
+  /** The next tick while all requests wait for long, as those of watches do. */
+  private @Nullable Future<?> distantTick;
+
   private boolean idleCheckScheduled;
   private long lastId;
   private long redialAtNanos;
@@ -359,6 +366,10 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   }
 
   private void tickLater() {
+    if (distantTick != null) {
+      distantTick.cancel(false);
+      distantTick = null;
+    }
     if (!ticking && deadlines.size() > 0) {
       ticking = true;
       loop.schedule(this::tick, TICK_NANOS, TimeUnit.NANOSECONDS);
@@ -367,8 +378,15 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   private void tick() {
     ticking = false;
+    distantTick = null;
     deadlines.advance(nanoTime.getAsLong(), this::expire);
-    tickLater();
+    if (!ticking && lastId == lastIdAtTick && unsent.isEmpty() && deadlines.size() > 0) {
+      long nanos = Math.min(deadlines.nanosToNext(nanoTime.getAsLong()), MAX_TICK_NANOS);
+      distantTick = loop.schedule(this::tick, nanos, TimeUnit.NANOSECONDS);
+    } else {
+      tickLater();
+    }
+    lastIdAtTick = lastId;
     if (!unsent.isEmpty()) {
       pump();
     }

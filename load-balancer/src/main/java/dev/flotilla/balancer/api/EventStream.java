@@ -53,7 +53,7 @@ final class EventStream {
             .watch(lastItem(request))
             .orElseThrow(() ->
                 HttpProblem.overloaded(
-                    503, "too many watch already, or the balancer is shutting down"));
+                    503, "too many event streams are open, or the balancer is shutting down"));
     return new WebResponse(200)
             .header("X-Accel-Buffering", "no") // disables buffering in proxies
             .stream("text/event-stream", out -> send(watcher, request.caller(), out));
