@@ -5,6 +5,7 @@
 #
 #   BASE      an image with bash and Java 25, or with bash only if the context has jdk/
 #   VERSION   for the label
+#   REHEARSE  yes: make the start caches, which takes two minutes and 170 MB
 
 ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
@@ -26,6 +27,9 @@ RUN echo 'flotilla:x:10001:10001:Flotilla:/var/lib/flotilla:/usr/sbin/nologin' >
 COPY LICENSE jdk* /opt/jdk/
 COPY lib/ /opt/flotilla/lib/
 COPY LICENSE flotilla start probe /opt/flotilla/
+
+ARG REHEARSE=yes
+RUN [ "$REHEARSE" != yes ] || { /opt/flotilla/flotilla rehearse processes && rm -rf /opt/flotilla/native; }
 
 # No VOLUME: a node without a volume must fail at once. An anonymous volume would disappear with the container.
 # Containers log to standard output.

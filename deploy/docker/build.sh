@@ -1,25 +1,27 @@
 #!/usr/bin/env bash
 # Builds the container image from the distribution that `mvn package` writes to launcher/target/flotilla.
 #
-#   deploy/docker/build.sh [--base IMAGE] [--jdk DIR] [--tag NAME] [--dist DIR]
+#   deploy/docker/build.sh [--base IMAGE] [--jdk DIR] [--tag NAME] [--dist DIR] [--rehearse no]
 #
 #   --base   base image. Default: the Dockerfile's, which has Java
 #   --jdk    a JDK 25 to put into the image, for a base without Java
 #   --tag    name of the image. Default: flotilla:<version>
 #   --dist   another distribution: a folder with lib/
+#   --rehearse no   without the start caches: the build is two minutes shorter, every start slower
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
 readonly here root
 
-base="" jdk="" tag="" dist="$root/launcher/target/flotilla"
+base="" jdk="" tag="" rehearse=yes dist="$root/launcher/target/flotilla"
 while (($# > 0)); do
   (($# > 1)) || { echo "error: $1 needs a value" >&2; exit 2; }
   case "$1" in
   --base) base=$2 ;;
   --jdk) jdk=$2 ;;
   --tag) tag=$2 ;;
+  --rehearse) rehearse=$2 ;;
   --dist) dist=$2 ;;
   *)
     echo "error: unknown option $1" >&2
@@ -75,7 +77,7 @@ if [[ -n "$jdk" ]]; then
   chmod -R a+rX "$context/jdk"
 fi
 
-arguments=(--build-arg "VERSION=$version" --tag "$tag")
+arguments=(--build-arg "VERSION=$version" --build-arg "REHEARSE=$rehearse" --tag "$tag")
 [[ -n "$base" ]] && arguments+=(--build-arg "BASE=$base")
 docker build "${arguments[@]}" "$context"
 echo "$tag"

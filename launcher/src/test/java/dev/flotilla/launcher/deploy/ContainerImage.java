@@ -94,6 +94,8 @@ final class ContainerImage {
                     BASE,
                     "--jdk",
                     System.getProperty("java.home"),
+                    "--rehearse",
+                    System.getProperty("flotilla.container.rehearse", "no"),
                     "--tag",
                     NAME))
             .redirectErrorStream(true)
