@@ -97,7 +97,7 @@
     <!-- Most tests run their code too briefly for the optimising compiler to pay. Modules that compute much set 4. -->
     <test.jit.level>1</test.jit.level>
     <!-- JVM options of the tests; override with -Dtest.jvm.args=... -->
-    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g -Djdk.tls.server.enableSessionTicketExtension=false</test.jvm.args>
+    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g</test.jvm.args>
   </properties>
 
   <dependencyManagement>

@@ -10,12 +10,14 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslServerSessionContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -33,6 +35,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,10 +70,12 @@ public final class Credentials implements AutoCloseable {
   private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
   private final AdvancedTlsX509TrustManager trust;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final List<OpenSslServerSessionContext> sessions = new CopyOnWriteArrayList<>();
   private final Thread reader;
   private final SslContext server;
   private final SslContext client;
   private volatile CertificateSet current;
+  private long generations;
   private String problem = "";
 
   private Credentials(CertificateFiles files) throws IOException, GeneralSecurityException {
@@ -110,6 +115,9 @@ public final class Credentials implements AutoCloseable {
     trust.updateTrustCredentials(found.authorityArray());
     keys.updateIdentityCredentials(found.chainArray(), found.key());
     current = found;
+    // Should BoringSSL send tickets all the same, none outlives what was trusted when it was made.
+    byte[] generation = Long.toHexString(++generations).getBytes(StandardCharsets.US_ASCII);
+    sessions.forEach(each -> each.setSessionIdContext(generation));
   }
 
   private void follow() {
@@ -177,15 +185,16 @@ public final class Credentials implements AutoCloseable {
         .orElseThrow();
   }
 
+  /** Whether the other end has a certificate that is revoked by now. */
+  public boolean isRevoked(SSLSession session) {
+    return CertificateIdentity.certificate(session).map(current::isRevoked).orElse(false);
+  }
+
   /** Closes a connection whose other end has a certificate that is revoked by now. */
   public void closeIfRevoked(Channel connection) {
     SslHandler tls = connection.pipeline().get(SslHandler.class);
     ChannelHandlerContext first = connection.pipeline().firstContext();
-    if (tls != null
-        && first != null
-        && CertificateIdentity.certificate(tls.engine().getSession())
-            .map(current::isRevoked)
-            .orElse(false)) {
+    if (tls != null && first != null && isRevoked(tls.engine().getSession())) {
       log.warn("event=revoked-connection-closed remote={}", connection.remoteAddress());
       // Closes before the handler of HTTP/2, which would wait for its streams to end.
       first.close();
@@ -222,11 +231,16 @@ public final class Credentials implements AutoCloseable {
 
   private SslContext build(SslContextBuilder builder) {
     try {
-      return builder
-          .trustManager(trust)
-          .protocols(PROTOCOL)
-          .sessionTimeout(SESSION_SECONDS)
-          .build();
+      SslContext context =
+          builder
+              .trustManager(new UnlistedIssuers(trust))
+              .protocols(PROTOCOL)
+              .sessionTimeout(SESSION_SECONDS)
+              .build();
+      if (context.sessionContext() instanceof OpenSslServerSessionContext ofServer) {
+        sessions.add(ofServer);
+      }
+      return context;
     } catch (SSLException e) {
       throw new IllegalStateException("this Java has no " + PROTOCOL, e);
     }

@@ -332,6 +332,13 @@ public final class CertCommand implements Runnable {
     } else {
       String file = files(place, List.of(holder), place.certificates.issued()).getFirst();
       place.certificates.revoke(file, Instant.now());
+      if (place.certificates.hasValidPredecessor(file)) {
+        throw CommandFailure.failed(
+            "Revoked, but "
+                + holder
+                + " also had a certificate of the earlier authority, which is still valid.",
+            "End it with: flotilla cert revoke ca");
+      }
     }
     options
         .output()

@@ -210,6 +210,23 @@ public final class CertificateFolder {
     write(CA + REVOKED, lists, false);
   }
 
+  /**
+   * Whether a replaced certificate of the holder is neither revoked nor of a forgotten authority.
+   */
+  boolean hasValidPredecessor(String name) throws IOException {
+    X509Certificate present = certificates(folder.resolve(name + CERTIFICATE)).getFirst();
+    List<X500Principal> trusted =
+        authorities().stream().map(X509Certificate::getSubjectX500Principal).toList();
+    for (X509Certificate old : replaced()) {
+      if (CertificateIdentity.of(old).equals(CertificateIdentity.of(present))
+          && trusted.contains(old.getIssuerX500Principal())
+          && !isRevoked(old)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   public boolean isRevoked(X509Certificate certificate) throws IOException {
     return revoked().stream().anyMatch(list -> list.isRevoked(certificate));
   }

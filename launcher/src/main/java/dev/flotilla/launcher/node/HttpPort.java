@@ -207,7 +207,7 @@ final class HttpPort implements AutoCloseable {
         beginAnswer(connection);
         // Text of a large value is not made on the thread that answers, which is the node's.
         commands
-            .answer(line, () -> mayHoldMuch(connection))
+            .answer(line, () -> holdMuch(connection))
             .thenAcceptAsync(answer -> write(connection, answer), connection.eventLoop());
       }
     }
@@ -219,6 +219,10 @@ final class HttpPort implements AutoCloseable {
 
     @Override
     public boolean mayHoldMuch(Channel connection) {
+      return access.caller(connection).mayCommand() && holdMuch(connection);
+    }
+
+    private boolean holdMuch(Channel connection) {
       boolean may = large.tryAcquire();
       if (may) {
         connection.closeFuture().addListener(closed -> large.release());

@@ -26,10 +26,12 @@ final class NodeHttpAccess {
   private static final Set<Role> COMMANDERS = Set.of(Role.ADMIN, Role.CLIENT);
 
   private final ClusterConfig config;
+  private final @Nullable Credentials credentials;
   private final @Nullable SslContext tls;
 
   NodeHttpAccess(ClusterConfig config, @Nullable Credentials credentials) {
     this.config = config;
+    this.credentials = credentials;
     this.tls = credentials == null ? null : credentials.forPublicServer("http/1.1");
   }
 
@@ -42,12 +44,15 @@ final class NodeHttpAccess {
 
   /** The other end, once it has sent something. Call it on the event loop. */
   Caller caller(Channel connection) {
-    if (tls == null) {
+    if (credentials == null) {
       return new Caller.Address(
           config.adminFromAnywhere()
               || LocalCaller.isLocal(connection.remoteAddress(), connection.localAddress()));
     }
     SSLSession session = TlsDetector.session(connection);
+    if (session != null && credentials.isRevoked(session)) {
+      return new Caller.Certificate(List.of());
+    }
     return session == null
         ? new Caller.PlainText()
         : new Caller.Certificate(

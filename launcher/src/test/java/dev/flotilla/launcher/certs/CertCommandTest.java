@@ -125,6 +125,16 @@ class CertCommandTest {
     assertThat(certificates.isRevoked(other)).isFalse();
   }
 
+  @Test
+  void aCertificateOfAnEarlierAuthorityIsNotPassedOverInSilence() throws Exception {
+    run(ExitCode.DONE, "create");
+    run(ExitCode.DONE, "renew", "ca");
+    run(ExitCode.DONE, "renew");
+    assertThat(run(ExitCode.FAILED, "revoke", "n1").err()).contains("cert revoke ca");
+    assertThat(certificates.isRevoked(certificate("n1"))).isTrue();
+    run(ExitCode.DONE, "revoke", "ca");
+  }
+
   /** A full disk or a broken copy leaves such a file. */
   @Test
   void anEmptiedListRevokesNobodysRevocation() throws Exception {

@@ -44,6 +44,9 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -66,6 +69,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -410,6 +414,21 @@ class SecureClusterTest {
     try (Credentials admin = Credentials.load(files(certificates.path(), "admin"))) {
       assertThat(call(admin, AdminGrpc.getStatusMethod()).isOk()).isTrue();
     }
+    try (HttpClient web = HttpClient.newBuilder().sslContext(adminChoosingByIssuer()).build()) {
+      URI access = URI.create("https://" + config.balancer().advertise() + "/api/access");
+      assertThat(status(web, HttpRequest.newBuilder(access))).isEqualTo(200);
+    }
+  }
+
+  /** As browsers do, it sends no certificate unless the server accepts its authority. */
+  private static SSLContext adminChoosingByIssuer() throws IOException {
+    CertificateFiles admin = files(certificates.path(), "admin");
+    SslContextBuilder builder =
+        SslContextBuilder.forClient()
+            .sslProvider(SslProvider.JDK)
+            .trustManager(admin.authorities().toFile())
+            .keyManager(admin.certificate().toFile(), admin.key().toFile());
+    return ((JdkSslContext) builder.build()).context();
   }
 
   private static void awaitExpiry(String what, X509Certificate certificate) {

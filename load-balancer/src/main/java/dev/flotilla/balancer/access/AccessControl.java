@@ -80,7 +80,7 @@ public final class AccessControl {
     User user = rules().user(name).orElse(User.getDefaultInstance());
     return CompletableFuture.supplyAsync(
         () ->
-            Passwords.matches(password, user.getPassword())
+            !password.isEmpty() && Passwords.matches(password, user.getPassword())
                 ? Optional.of(sessions.begin(user))
                 : Optional.empty(),
         hashing);

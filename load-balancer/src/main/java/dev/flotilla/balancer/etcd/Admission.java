@@ -28,6 +28,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,7 +113,12 @@ public final class Admission implements ServerInterceptor {
       ServerCall.Listener<Q> service =
           Contexts.interceptCall(Context.current().withValue(PASS, pass), call, headers, next);
       boolean oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
-      return new Admitted<>(service, call, oneRequest ? pass : null, end);
+      return new Admitted<>(
+          service,
+          call,
+          oneRequest ? pass : null,
+          () -> !oneRequest || gate.permits(caller, needed),
+          end);
     } catch (RuntimeException e) {
       end.run(); // gRPC ends the call, and there is no listener to tell
       throw e;
@@ -145,6 +151,7 @@ public final class Admission implements ServerInterceptor {
   private static final class Admitted<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private final @Nullable Pass receiving;
+    private final BooleanSupplier stillPermitted;
     private final Runnable end;
     private boolean refused;
 
@@ -155,10 +162,12 @@ public final class Admission implements ServerInterceptor {
         ServerCall.Listener<Q> service,
         ServerCall<Q, ?> call,
         @Nullable Pass receiving,
+        BooleanSupplier stillPermitted,
         Runnable end) {
       super(service);
       this.call = call;
       this.receiving = receiving;
+      this.stillPermitted = stillPermitted;
       this.end = end;
     }
 
@@ -177,6 +186,11 @@ public final class Admission implements ServerInterceptor {
 
     @Override
     public void onHalfClose() {
+      // The call runs now, which may be days after its headers were admitted.
+      if (!refused && !stillPermitted.getAsBoolean()) {
+        refused = true;
+        call.close(EtcdErrors.invalidToken().getStatus(), new Metadata());
+      }
       if (!refused) {
         super.onHalfClose();
       }

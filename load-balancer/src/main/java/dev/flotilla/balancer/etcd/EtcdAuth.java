@@ -145,7 +145,9 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
   @Override
   public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
     CompletableFuture<PasswordHash> password =
-        request.getPassword().isEmpty() || request.getName().isEmpty()
+        request.getPassword().isEmpty()
+                || request.getOptions().getNoPassword()
+                || request.getName().isEmpty()
             ? CompletableFuture.completedFuture(PasswordHash.getDefaultInstance())
             : access.hash(request.getPassword());
     change(

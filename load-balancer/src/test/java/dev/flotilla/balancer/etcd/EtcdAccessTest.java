@@ -6,6 +6,11 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.proto.etcd.v3.AuthGrpc;
+import dev.flotilla.proto.etcd.v3.AuthUserChangePasswordRequest;
+import dev.flotilla.proto.etcd.v3.AuthUserListRequest;
+import dev.flotilla.proto.etcd.v3.AuthUserListResponse;
+import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
@@ -27,10 +32,12 @@ import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.range.KeyInterval;
+import io.grpc.CallOptions;
 import io.grpc.ClientInterceptor;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -201,6 +208,40 @@ final class EtcdAccessTest {
       requests.onCompleted();
       assertThat(received.end().getDescription()).isEqualTo("etcdserver: invalid auth token");
       assertThat(received.isEmpty()).isTrue();
+    } finally {
+      ACCESS.set(TestAccess.table());
+    }
+  }
+
+  @Test
+  void aCallThatWasHeldBackNeedsItsRightWhenItRuns() throws InterruptedException {
+    Received<AuthUserListRequest, AuthUserListResponse> received = new Received<>();
+    StreamObserver<AuthUserListRequest> request =
+        ClientCalls.asyncClientStreamingCall(
+            token("admin")
+                .interceptCall(AuthGrpc.getUserListMethod(), CallOptions.DEFAULT, ETCD.channel),
+            received);
+    request.onNext(AuthUserListRequest.getDefaultInstance());
+    kv("admin").range(all()); // on the same connection, so the call above is admitted by now
+    ACCESS.set(TestAccess.table().toBuilder().clearUsers().build());
+    try {
+      request.onCompleted();
+      assertThat(received.end().getDescription()).isEqualTo("etcdserver: invalid auth token");
+    } finally {
+      ACCESS.set(TestAccess.table());
+    }
+  }
+
+  @Test
+  void anEmptyPasswordLogsNobodyIn() {
+    AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(ETCD.channel);
+    try {
+      auth.withInterceptors(token("admin"))
+          .userChangePassword(AuthUserChangePasswordRequest.newBuilder().setName("reader").build());
+      assertThat(
+              outcome(() ->
+                  auth.authenticate(AuthenticateRequest.newBuilder().setName("reader").build())))
+          .contains("authentication failed");
     } finally {
       ACCESS.set(TestAccess.table());
     }
