@@ -112,13 +112,16 @@ final class Quiescence {
         : Math.max(rounds.nextHeartbeatNanos(), Math.min(untilNanos, silentNanos()));
   }
 
-  /** When the first follower counts as missing. */
+  /**
+   * When the first follower counts as missing. That is before an election timeout, after which the
+   * leader would take its own wait for a pause of its process (H28).
+   */
   private long silentNanos() {
     long oldest = replica.nowNanos;
     for (Progress progress : followers.all()) {
       oldest = Math.min(oldest, progress.lastContactNanos);
     }
-    return oldest + replica.options.electionTimeoutMinNanos();
+    return oldest + replica.options.electionTimeoutMinNanos() * 5 / 6;
   }
 
   private long pauseNanos() {

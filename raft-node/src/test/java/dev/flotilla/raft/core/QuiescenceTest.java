@@ -61,6 +61,18 @@ class QuiescenceTest {
   }
 
   @Test
+  void aLeaderThatIsCutOffStepsDownInTheUsualTime() {
+    TestReplica leader = leaderAnsweredBy(2, 3);
+    keepAlive(leader, 100, 2, 3);
+    long endNanos = leader.now + 1_100 * MILLIS;
+    while (leader.core.nextDeadlineNanos() < endNanos) {
+      leader.now = leader.core.nextDeadlineNanos() + MILLIS; // timers are late
+      leader.tick();
+    }
+    assertThat(leader.role()).isNotEqualTo(Role.LEADER);
+  }
+
+  @Test
   void keepAlivesConfirmNoReadAndExtendNoLease() {
     TestReplica leader = leaderAnsweredBy(2, 3);
     keepAlive(leader, 500, 2, 3);
