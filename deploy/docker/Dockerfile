@@ -29,7 +29,7 @@ COPY lib/ /opt/flotilla/lib/
 COPY LICENSE flotilla start probe /opt/flotilla/
 
 ARG REHEARSE=yes
-RUN [ "$REHEARSE" != yes ] || { /opt/flotilla/flotilla rehearse processes && rm -rf /opt/flotilla/native; }
+RUN [ "$REHEARSE" != yes ] || { cd /opt/flotilla && ./flotilla rehearse processes && ls node.aot balancer.aot && rm -rf native; }
 
 # No VOLUME: a node without a volume must fail at once. An anonymous volume would disappear with the container.
 # Containers log to standard output.
