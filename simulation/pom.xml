@@ -88,14 +88,6 @@
               </systemPropertyVariables>
             </configuration>
           </plugin>
-          <!-- Each mutant loads the code anew and runs it for seconds: the optimising compiler would only take a core. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <configuration>
-              <argLine>${test.jvm.args} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC</argLine>
-            </configuration>
-          </plugin>
         </plugins>
       </build>
     </profile>
