@@ -253,9 +253,6 @@ final class ClientRequests {
   }
 
   void expire() {
-    if (isIdle()) {
-      return;
-    }
     proposals.expire(
         context.nowNanos,
         call -> undecided(call, ErrorCode.ERROR_CODE_TIMEOUT, "not committed in time"));

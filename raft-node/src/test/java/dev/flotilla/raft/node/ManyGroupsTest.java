@@ -100,6 +100,17 @@ final class ManyGroupsTest {
   }
 
   @Test
+  void theDeadlinesOfAnsweredRequestsDoNotKeepTheLoopBusy() throws IOException {
+    try (RuntimeCluster cluster = quiescent(7)) {
+      cluster.write("set a 1");
+      cluster.read("get a");
+      cluster.run(10_000);
+      NodeLoop loop = cluster.nodes.get(cluster.leaderNow(1)).assembly().loop();
+      assertThat(loop.pass()).as("nanoseconds until the next pass").isPositive();
+    }
+  }
+
+  @Test
   void aQuiescentLeaderTransfersItsLeadership() throws IOException {
     try (RuntimeCluster cluster = quiescent(8)) {
       int target = cluster.followerOf(cluster.leaderNow(1));
