@@ -41,7 +41,8 @@
     <!-- Where a module's jar goes; programs have a folder of jars that is their class path. -->
     <jar.directory>${project.build.directory}</jar.directory>
 
-    <!-- Errors of the lint end the build; its warnings are shown by -Pfull. -->
+    <!-- -Pfull shows warnings and checks the format. -->
+    <format.phase>none</format.phase>
     <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
 
     <!-- Compiled into every module's tests. -->
@@ -360,7 +361,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
-            <argLine>${test.jvm.args}</argLine>
+            <argLine>${test.jvm.args} -XX:TieredStopAtLevel=1</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
@@ -457,7 +458,7 @@
       </build>
     </profile>
 
-    <!-- What -Dquick leaves out: test libraries and lint. -->
+    <!-- What -Dquick leaves out: the tests and their libraries. -->
     <profile>
       <id>checks</id>
       <activation>
@@ -532,9 +533,35 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <!-- A forked compiler can be given the module exports that Error Prone needs. -->
               <fork>true</fork>
-              <failOnWarning>false</failOnWarning>
+              <compilerArgs>
+                <!-- The compiler runs for seconds: optimising it costs more than it saves. -->
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- `mvn verify -Pfull` adds lint, the check of the format, and the slow tests, *IT: injected bugs, faults, containers, a browser. -->
+    <profile>
+      <id>full</id>
+      <properties>
+        <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
+        <format.phase>verify</format.phase>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
               <annotationProcessorPaths>
                 <!-- Error Prone finds common mistakes as compile errors. -->
                 <path>
@@ -549,11 +576,8 @@
                   <version>${nullaway.version}</version>
                 </path>
               </annotationProcessorPaths>
-              <compilerArgs>
+              <compilerArgs combine.children="append">
                 <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-                <!-- The compiler runs for seconds: optimising it costs more than it saves. -->
-                <arg>-J-XX:TieredStopAtLevel=1</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
@@ -591,22 +615,6 @@
       </build>
     </profile>
 
-    <!-- `mvn verify -Pfull` runs the slow tests too, *IT: injected bugs, faults, containers, a browser. -->
-    <profile>
-      <id>full</id>
-      <properties>
-        <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-failsafe-plugin</artifactId>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-
     <!-- google-java-format parses with the javac of the JVM that runs Maven, so sources in Java 25 can be checked
          only when that JVM is a JDK 25; the build under an older one leaves the check out. -->
     <profile>
@@ -622,7 +630,7 @@
             <executions>
               <execution>
                 <id>check-format</id>
-                <phase>verify</phase>
+                <phase>${format.phase}</phase>
                 <goals>
                   <goal>check</goal>
                 </goals>

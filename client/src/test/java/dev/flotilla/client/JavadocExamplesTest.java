@@ -1,5 +1,7 @@
 package dev.flotilla.client;
 
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -31,7 +33,7 @@ class JavadocExamplesTest {
       import java.time.Duration;
       import java.util.*;
 
-      class Example {
+      class Example%d {
         void run(%s Outcome<WriteResult> outcome, NotAppliedException e) {
           %s
         }
@@ -63,11 +65,11 @@ class JavadocExamplesTest {
     return at - 1;
   }
 
-  private static JavaFileObject source(String example) {
+  private static JavaFileObject source(int number, String example) {
     String client = example.contains("FlotillaClient client =") ? "" : "FlotillaClient client,";
-    String text = CLASS.formatted(client, example);
+    String text = CLASS.formatted(number, client, example);
     return new SimpleJavaFileObject(
-        URI.create("string:///Example.java"), JavaFileObject.Kind.SOURCE) {
+        URI.create("string:///Example" + number + ".java"), JavaFileObject.Kind.SOURCE) {
       @Override
       public CharSequence getCharContent(boolean ignoreEncodingErrors) {
         return text;
@@ -76,24 +78,16 @@ class JavadocExamplesTest {
   }
 
   @Test
-  void everyExampleCompiles() throws IOException {
+  void everyExampleCompiles(@TempDir Path classes) throws IOException {
     List<String> examples = examples();
     assertThat(examples).hasSizeGreaterThan(30);
-    for (String example : examples) {
-      DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
-      boolean compiled =
-          ToolProvider.getSystemJavaCompiler()
-              .getTask(
-                  null,
-                  null,
-                  problems,
-                  List.of(
-                      "-proc:none", "-implicit:none", "-d", System.getProperty("java.io.tmpdir")),
-                  null,
-                  List.of(source(example)))
-              .call();
-      assertThat(compiled).as(example + "\n" + problems.getDiagnostics()).isTrue();
-    }
+    DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
+    boolean compiled =
+        ToolProvider.getSystemJavaCompiler()
+            .getTask(null, null, problems, List.of("-proc:none", "-implicit:none", "-d", classes.toString()), null,
+                IntStream.range(0, examples.size()).mapToObj(i -> source(i, examples.get(i))).toList())
+            .call();
+    assertThat(compiled).as(() -> problems.getDiagnostics().toString()).isTrue();
   }
 
   @ParameterizedTest

@@ -49,7 +49,8 @@ class ExamplesTest {
       case "java" ->
           List.of(
               Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-              "--enable-native-access=ALL-UNNAMED",
+              "-XX:TieredStopAtLevel=1",
+"--enable-native-access=ALL-UNNAMED",
               "--sun-misc-unsafe-memory-access=allow",
               "-cp",
               System.getProperty("java.class.path"),

@@ -1,5 +1,9 @@
 package dev.flotilla.simulation.mutants;
 
+import java.io.InputStream;
+import java.util.Properties;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Lets the simulator look for a mutant, seed after seed, until it finds it or its budget is up. */
 final class Hunt {
+  static final String KNOWN_SEEDS = "mutant-seeds.properties";
+
   private static final int SEEDS_BETWEEN_STARTS = 100_000;
 
   /**
@@ -50,10 +56,14 @@ final class Hunt {
     }
   }
 
+  private final Properties knownSeeds = new Properties();
   private final MutantCompiler compiler;
   private final ConcurrentSkipListSet<Run> runs = new ConcurrentSkipListSet<>();
 
   Hunt() throws IOException {
+    try (InputStream file = Hunt.class.getResourceAsStream("/" + KNOWN_SEEDS)) {
+      knownSeeds.load(file);
+    }
     String booter = System.getProperty("surefire.test.class.path");
     compiler =
         new MutantCompiler(
@@ -72,7 +82,7 @@ final class Hunt {
     return at;
   }
 
-  /** Every run made so far. */
+  /** For each mutant so far, all runs up to the one that caught it. */
   SortedSet<Run> runs() {
     return Collections.unmodifiableSortedSet(runs);
   }
@@ -95,18 +105,26 @@ final class Hunt {
     String violation = null;
     for (int start = 0; start < starts; start++) {
       long first = 1 + (long) start * SEEDS_BETWEEN_STARTS;
-      for (int tried = 1; tried <= mutant.seeds(); tried++) {
-        long seed = first + tried - 1;
-        runs.add(new Run(mutant.focus(), seed));
-        SeedRun.Outcome outcome = simulator.run(seed, mutant.focus().name());
+      for (int tried : order(mutant, starts)) {
+        SeedRun.Outcome outcome = simulator.run(first + tried - 1, mutant.focus().name());
         if (outcome.violation() != null) {
           seedsToCatch[start] = tried;
           violation = violation == null ? outcome.violation() : violation;
           break;
         }
       }
+      LongStream.range(first, first + seedsToCatch[start])
+          .forEach(seed -> runs.add(new Run(mutant.focus(), seed)));
     }
     long millis = (System.nanoTime() - startedNanos) / 1_000_000;
     return new Result(mutant, seedsToCatch, violation, millis);
+  }
+
+  /**
+   * The mutant's whole budget, counted from 1. Runs are deterministic, so the seed that caught it before comes first. Several starts measure how hard it is to find, and get no such help.
+   */
+  private int[] order(Mutant mutant, int starts) {
+    int known = starts > 1 ? 1 : Integer.parseInt(knownSeeds.getProperty(mutant.name(), "1"));
+    return IntStream.concat(IntStream.of(Math.min(known, mutant.seeds())), IntStream.rangeClosed(1, mutant.seeds())).distinct().toArray();
   }
 }

@@ -121,7 +121,9 @@ final class MutantIT {
     }
     Path target = Files.createDirectories(Path.of("target"));
     Files.writeString(target.resolve("mutants.md"), table);
-    System.out.print(table);
+    Files.write(
+        target.resolve(Hunt.KNOWN_SEEDS),
+        results.stream().filter(result -> result.seedsToCatch()[0] > 1).map(result -> result.mutant().name() + "=" + result.seedsToCatch()[0]).toList());
   }
 
   /** The median, and what it is the median of. */
