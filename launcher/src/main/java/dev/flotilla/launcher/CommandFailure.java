@@ -33,6 +33,22 @@ public class CommandFailure extends RuntimeException {
     return new CommandFailure(ExitCode.FAILED, message, advice);
   }
 
+  public static CommandFailure failed(String message, String advice, Throwable cause) {
+    return new CommandFailure(ExitCode.FAILED, message, advice, cause);
+  }
+
+  public static CommandFailure notFound(String message, String advice) {
+    return new CommandFailure(ExitCode.NOT_FOUND, message, advice);
+  }
+
+  public static CommandFailure noQuorum(String message, String advice) {
+    return new CommandFailure(ExitCode.NO_QUORUM, message, advice);
+  }
+
+  public static CommandFailure badConfiguration(String message, String advice) {
+    return new CommandFailure(ExitCode.BAD_CONFIGURATION, message, advice);
+  }
+
   public final int exitCode() {
     return exitCode;
   }

@@ -18,4 +18,21 @@ public final class ExitCode {
 
   /** A second Ctrl-C interrupted an orderly stop. */
   public static final int INTERRUPTED = 130;
+
+  /** Shells and the JVM report a signal as 128 plus its number. */
+  private static final int SIGNAL_BASE = 128;
+
+  /** How a process ended, as in {@code was killed (signal 9)}. */
+  public static String describe(int status) {
+    return switch (status) {
+      case -1 -> "ended";
+      case DONE -> "ended by itself (exit code 0)";
+      case STORAGE -> "stopped itself: its disk failed or is damaged (exit code 70)";
+      case BAD_CONFIGURATION -> "refused its configuration (exit code 78)";
+      default ->
+          status > SIGNAL_BASE && status < SIGNAL_BASE + 65
+              ? "was killed (signal " + (status - SIGNAL_BASE) + ")"
+              : "ended with exit code " + status;
+    };
+  }
 }

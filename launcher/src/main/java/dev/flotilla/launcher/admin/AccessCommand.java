@@ -4,14 +4,13 @@ import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
-import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,44 +55,34 @@ public final class AccessCommand implements Callable<Integer> {
   @Command(name = "list", description = "The same as flotilla access.")
   int list(@Mixin ClientOptions options) {
     JsonNode table = options.client().get(PATH);
-    if (options.output().json()) {
-      terminal.line(table.toString());
-      return ExitCode.DONE;
-    }
-    boolean enabled = table.path("enabled").asBoolean(false);
-    terminal.line(
-        enabled
-            ? "Access is enabled."
-            : terminal.yellow("Access is not enabled: everybody may do everything."));
-    terminal.line();
     Table users = new Table("USER", "ROLES", ">TOKENS", "PASSWORD", ">OPS/S");
     for (JsonNode user : table.path("users")) {
       int rate = user.path("operationsPerSecond").asInt(0);
       users.row(
-          Cell.of(user.path("name").asString("")),
-          Cell.of(words(user.path("roles"))),
-          Cell.of(user.path("tokens").asLong(0)),
-          Cell.of(user.path("password").asBoolean(false) ? "yes" : ""),
-          Cell.of(rate == 0 ? "" : Integer.toString(rate)));
+          user.path("name").asString(""),
+          words(user.path("roles")),
+          user.path("tokens").asLong(0),
+          user.path("password").asBoolean(false) ? "yes" : "",
+          rate == 0 ? "" : Integer.toString(rate));
     }
-    users.print(terminal);
-    terminal.line();
     Table roles = new Table("ROLE", "LEVEL", "READ", "WRITE");
     for (JsonNode role : table.path("roles")) {
       roles.row(
-          Cell.of(role.path("name").asString("")),
-          Cell.of(role.path("level").asString("")),
-          Cell.of(words(role.path("read"))),
-          Cell.of(words(role.path("write"))));
+          role.path("name").asString(""),
+          role.path("level").asString(""),
+          words(role.path("read")),
+          words(role.path("write")));
     }
-    roles.print(terminal);
+    String state =
+        table.path("enabled").asBoolean(false)
+            ? "Access is enabled."
+            : terminal.yellow("Access is not enabled: everybody may do everything.");
+    options.print(terminal, table, state, "", users.text(terminal), "", roles.text(terminal));
     return ExitCode.DONE;
   }
 
   private static String words(JsonNode list) {
-    return StreamSupport.stream(list.spliterator(), false)
-        .map(word -> word.asString(""))
-        .collect(Collectors.joining(" "));
+    return list.valueStream().map(word -> word.asString("")).collect(Collectors.joining(" "));
   }
 
   @Command(
@@ -103,12 +92,12 @@ public final class AccessCommand implements Callable<Integer> {
         "Run it again with a valid token when that one is lost."
       })
   int enable(@Mixin ClientOptions options) {
-    return change(options, "Access is enabled.", Map.of("action", "enable"));
+    return change(options, "Access is enabled.", Json.object("action", "enable"));
   }
 
   @Command(name = "disable", description = "Everybody may do everything again.")
   int disable(@Mixin ClientOptions options) {
-    return change(options, "Access is disabled.", Map.of("action", "disable"));
+    return change(options, "Access is disabled.", Json.object("action", "disable"));
   }
 
   @Command(name = "add-user", description = "Adds a user and prints the token.")
@@ -123,18 +112,9 @@ public final class AccessCommand implements Callable<Integer> {
               defaultValue = "0",
               description = "Operations a second that the user may execute. Default: no limit.")
           int rate) {
-    Map<String, String> fields =
-        new TreeMap<>(
-            Map.of(
-                "action",
-                "add-user",
-                "user",
-                user,
-                "operations-per-second",
-                Integer.toString(rate)));
-    if (role != null) {
-      fields.put("role", role);
-    }
+    Map<String, @Nullable Object> fields =
+        Json.object("action", "add-user", "user", user, "role", role);
+    fields.put("operations-per-second", Integer.toString(rate));
     return change(options, "Added " + user + ".", fields);
   }
 
@@ -145,7 +125,7 @@ public final class AccessCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user) {
     return change(
-        options, user + " has another token.", Map.of("action", "add-token", "user", user));
+        options, user + " has another token.", Json.object("action", "add-token", "user", user));
   }
 
   @Command(name = "end-old-tokens", description = "Ends all tokens of a user but the newest.")
@@ -153,7 +133,9 @@ public final class AccessCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user) {
     return change(
-        options, user + " has one token left.", Map.of("action", "end-old-tokens", "user", user));
+        options,
+        user + " has one token left.",
+        Json.object("action", "end-old-tokens", "user", user));
   }
 
   @Command(
@@ -162,7 +144,8 @@ public final class AccessCommand implements Callable<Integer> {
   int removeUser(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user) {
-    return change(options, "Removed " + user + ".", Map.of("action", "remove-user", "user", user));
+    return change(
+        options, "Removed " + user + ".", Json.object("action", "remove-user", "user", user));
   }
 
   @Command(name = "grant-role", description = "Gives a user another role.")
@@ -173,7 +156,7 @@ public final class AccessCommand implements Callable<Integer> {
     return change(
         options,
         user + " has the role " + role + ".",
-        Map.of("action", "grant-role", "user", user, "role", role));
+        Json.object("action", "grant-role", "user", user, "role", role));
   }
 
   @Command(name = "revoke-role", description = "Takes a role from a user.")
@@ -184,7 +167,7 @@ public final class AccessCommand implements Callable<Integer> {
     return change(
         options,
         user + " no longer has the role " + role + ".",
-        Map.of("action", "revoke-role", "user", user, "role", role));
+        Json.object("action", "revoke-role", "user", user, "role", role));
   }
 
   @Command(name = "grant", description = "Opens keys or a level to a role. Adds a role if needed.")
@@ -206,16 +189,8 @@ public final class AccessCommand implements Callable<Integer> {
               paramLabel = "LEVEL",
               description = "observe: status and metrics. operate: leaderships too. admin: all.")
           @Nullable String level) {
-    Map<String, String> fields = new TreeMap<>(Map.of("action", "grant", "role", role));
-    if (read != null) {
-      fields.put("read", read);
-    }
-    if (write != null) {
-      fields.put("write", write);
-    }
-    if (level != null) {
-      fields.put("level", level);
-    }
+    Map<String, @Nullable Object> fields =
+        Json.object("action", "grant", "role", role, "read", read, "write", write, "level", level);
     return change(options, "The role " + role + " has more rights.", fields);
   }
 
@@ -223,7 +198,8 @@ public final class AccessCommand implements Callable<Integer> {
   int removeRole(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "ROLE", description = "The role's name.") String role) {
-    return change(options, "Removed " + role + ".", Map.of("action", "remove-role", "role", role));
+    return change(
+        options, "Removed " + role + ".", Json.object("action", "remove-role", "role", role));
   }
 
   @Command(name = "test", description = "Tells what a user may do with a key.")
@@ -231,34 +207,23 @@ public final class AccessCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    JsonNode answer = send(options, Map.of("action", "test", "user", user, "key", key));
-    if (options.output().json()) {
-      terminal.line(answer.toString());
-    } else {
-      terminal.line(
-          "read: %s, write: %s"
-              .formatted(
-                  answer.path("read").asBoolean(false) ? "yes" : "no",
-                  answer.path("write").asBoolean(false) ? "yes" : "no"));
-    }
+    JsonNode answer = send(options, Json.object("action", "test", "user", user, "key", key));
+    String read = answer.path("read").asBoolean(false) ? "yes" : "no";
+    String write = answer.path("write").asBoolean(false) ? "yes" : "no";
+    options.print(terminal, answer, "read: " + read + ", write: " + write);
     return ExitCode.DONE;
   }
 
-  private int change(ClientOptions options, String done, Map<String, String> fields) {
+  private int change(ClientOptions options, String done, Map<String, @Nullable Object> fields) {
     JsonNode answer = send(options, fields);
-    if (options.output().json()) {
-      terminal.line(answer.toString());
-      return ExitCode.DONE;
-    }
     String token = answer.path("token").asString("");
-    terminal.line(done + (token.isEmpty() ? "" : " The token is shown only now:"));
-    if (!token.isEmpty()) {
-      terminal.line("  export FLOTILLA_TOKEN=" + token);
-    }
+    String shown = " The token is shown only now:%n  export FLOTILLA_TOKEN=%s".formatted(token);
+    options.print(terminal, answer, token.isEmpty() ? done : done + shown);
     return ExitCode.DONE;
   }
 
-  private static JsonNode send(ClientOptions options, Map<String, String> fields) {
+  private static JsonNode send(ClientOptions options, Map<String, @Nullable Object> fields) {
+    fields.values().removeIf(Objects::isNull); // options that were not given
     KvClient.Reply reply = options.client().post(PATH, fields);
     if (reply.status() != 200) {
       throw new CommandFailure(

@@ -5,7 +5,6 @@ import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.KvClient;
 import dev.flotilla.launcher.options.DurationConverter;
@@ -25,7 +24,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,17 +64,13 @@ public interface ClusterCommands {
       JsonNode groups =
           new KvClient(balancer.get(), timeout, tls.context(Optional.empty()), token.token())
               .get("/api/status");
-      return balancerStatus(groups, options.output().json());
+      return balancerStatus(groups, options);
     }
     try (ClusterConnection cluster = options.connect(timeout, hash)) {
-      ClusterTable table = new ClusterTable(cluster, cluster.look(), hash);
-      options
-          .output()
-          .print(
-              terminal(),
-              table.document(),
-              table.lines(terminal(), options.cluster().argument()).toArray(String[]::new));
-      if (cluster.isInsecure()) {
+      ClusterTable table = new ClusterTable(cluster.config(), cluster.look(), hash);
+      options.print(
+          terminal(), table.document(), table.text(terminal(), options.cluster().argument()));
+      if (cluster.config().isInsecure()) {
         terminal()
             .problem(
                 "warning: insecure: everybody who reaches the ports is served; see --insecure");
@@ -90,7 +84,7 @@ public interface ClusterCommands {
     return serves ? ExitCode.DONE : ExitCode.NO_QUORUM;
   }
 
-  private int balancerStatus(JsonNode status, boolean json) {
+  private int balancerStatus(JsonNode status, ClusterOptions options) {
     Table table = new Table("GROUP", "KIND", "LEADER", "ADDRESS", ">TERM", ">SLOTS", "MEMBERS");
     List<String> leaderless = new ArrayList<>();
     for (JsonNode group : status.path("groups")) {
@@ -99,56 +93,35 @@ public interface ClusterCommands {
         leaderless.add(group.path("name").asString("?"));
       }
       table.row(
-          Cell.of(group.path("name").asString("?")),
-          Cell.of(group.path("kind").asString("")),
+          group.path("name").asString("?"),
+          group.path("kind").asString(""),
           leader.isEmpty()
               ? new Cell("none", terminal()::red)
               : new Cell(leader, terminal()::green),
-          Cell.of(group.path("leader").asString("")),
-          Cell.of(group.path("term").asLong(0)),
-          Cell.of(group.path("slots").asLong(0)),
-          Cell.of(
-              group
-                  .path("members")
-                  .valueStream()
-                  .map(member -> member.path("node").asString("?"))
-                  .collect(Collectors.joining(" "))));
+          group.path("leader").asString(""),
+          group.path("term").asLong(0),
+          group.path("slots").asLong(0),
+          group
+              .path("members")
+              .valueStream()
+              .map(member -> member.path("node").asString("?"))
+              .collect(Collectors.joining(" ")));
     }
-    List<String> wrong =
-        status
-            .path("findings")
-            .valueStream()
-            .map(finding -> finding.path("text").asString(""))
-            .toList();
-    String conclusion =
+    List<String> lines = new ArrayList<>(List.of(table.text(terminal()), ""));
+    status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
+    lines.add(
         leaderless.isEmpty()
             ? terminal().green("Every group has a leader.")
-            : terminal().red("Without a leader: " + String.join(", ", leaderless));
-    print(
-        json ? status : null,
-        table,
-        String.join(
-            System.lineSeparator(), Stream.concat(wrong.stream(), Stream.of(conclusion)).toList()));
+            : terminal().red("Without a leader: " + String.join(", ", leaderless)));
+    options.print(terminal(), status, lines.toArray(String[]::new));
     return exitCode(leaderless.isEmpty());
-  }
-
-  /** Prints the document, if there is one; otherwise the table and the conclusion. */
-  private void print(@Nullable JsonNode document, Table table, String conclusion) {
-    if (document != null) {
-      terminal().line(document.toString());
-    } else {
-      table.print(terminal());
-      terminal().line();
-      terminal().line(conclusion);
-    }
   }
 
   @Command(
       name = "health",
       description = {
         "Commits an entry that changes nothing in every group and prints the time taken.",
-        "It goes through the balancer: that is what a write takes now. Exit code 5 when a group"
-            + " took none."
+        "It goes through the balancer: that is what a write takes now. Exit code 5 when a group took none."
       },
       footer = {
         "  flotilla health",
@@ -169,19 +142,18 @@ public interface ClusterCommands {
         sick.add(name);
       }
       table.row(
-          Cell.of(name),
+          name,
           ok ? new Cell("ok", terminal()::green) : new Cell("no write", terminal()::red),
-          Cell.of(String.format(Locale.ROOT, "%.1f ms", group.path("micros").asLong(0) / 1e3)),
-          Cell.of(group.path("leader").asString("")),
-          Cell.of(group.path("term").asLong(0)),
-          Cell.of(group.path("message").asString("")));
+          String.format(Locale.ROOT, "%.1f ms", group.path("micros").asLong(0) / 1e3),
+          group.path("leader").asString(""),
+          group.path("term").asLong(0),
+          group.path("message").asString(""));
     }
-    print(
-        options.output().json() ? answer.document() : null,
-        table,
+    String conclusion =
         sick.isEmpty()
             ? terminal().green("Every group takes writes.")
-            : terminal().red("Took no write: " + String.join(", ", sick)));
+            : terminal().red("Took no write: " + String.join(", ", sick));
+    options.print(terminal(), answer.document(), table.text(terminal()), "", conclusion);
     return exitCode(sick.isEmpty());
   }
 
@@ -189,12 +161,10 @@ public interface ClusterCommands {
       name = "verify",
       description = {
         "Compares the replicas of every group by the hash of their whole state.",
-        "Two that have applied the same entries must have the same hash; one that differs is wrong,"
-            + " and",
+        "Two that have applied the same entries must have the same hash; one that differs is wrong, and",
         "exit code 1 says so.",
         "",
-        "Replicas are compared at an index that both were seen at, so it looks again until each"
-            + " was",
+        "Replicas are compared at an index that both were seen at, so it looks again until each was",
         "compared with another one, for --timeout at most. Under many writes that may not happen;",
         "it is said which could not be compared, with exit code 5."
       },
@@ -215,16 +185,8 @@ public interface ClusterCommands {
       throws InterruptedException {
     StateComparison comparison = new StateComparison();
     try (ClusterConnection cluster = options.connect(Duration.ofSeconds(35), true)) {
-      // During the pause, followers learn the latest commit index and apply up to it.
-      Poller.ofTheClock()
-          .until(
-              () -> {
-                comparison.add(cluster, cluster.look());
-                terminal().progress("looking for replicas at the same index");
-                return comparison.isComplete();
-              },
-              timeout,
-              50);
+      terminal().progress("looking for replicas at the same index");
+      comparison.poll(cluster, timeout);
     }
     List<StateComparison.Verdict> verdicts = comparison.verdicts();
     boolean differ = verdicts.stream().anyMatch(verdict -> !verdict.differing().isEmpty());
@@ -232,20 +194,19 @@ public interface ClusterCommands {
     Table table = new Table("GROUP", "SAME", ">AT INDEX", "STATE HASH", "");
     for (StateComparison.Verdict verdict : verdicts) {
       table.row(
-          Cell.of(verdict.group()),
-          Cell.of(String.join(" ", verdict.same())),
-          Cell.of(verdict.index()),
-          Cell.of(verdict.stateHash()),
+          verdict.group(),
+          String.join(" ", verdict.same()),
+          verdict.index(),
+          verdict.stateHash(),
           outcome(verdict));
     }
-    print(
-        options.output().json() ? Json.MAPPER.valueToTree(Json.object("groups", verdicts)) : null,
-        table,
+    String conclusion =
         differ
             ? terminal().red("Replicas differ. Stop writing, keep every disk, see docs/runbook.md.")
             : unknown
                 ? terminal().yellow("No difference was seen, but not every replica was compared.")
-                : terminal().green("All replicas hold the same."));
+                : terminal().green("All replicas hold the same.");
+    options.print(terminal(), Map.of("groups", verdicts), table.text(terminal()), "", conclusion);
     return differ ? ExitCode.FAILED : unknown ? ExitCode.NO_QUORUM : ExitCode.DONE;
   }
 
@@ -262,8 +223,7 @@ public interface ClusterCommands {
       name = "watch-cluster",
       description = {
         "Shows every replica and what changes, until Ctrl-C.",
-        "On a terminal the table stays in its place; elsewhere only the changes are printed, a line"
-            + " each."
+        "On a terminal the table stays in its place; elsewhere only the changes are printed, a line each."
       },
       footer = {
         "  flotilla watch-cluster",
@@ -295,16 +255,16 @@ public interface ClusterCommands {
     try (ClusterConnection cluster = options.connect(Duration.ofMillis(900), false)) {
       for (long looks = 1; count == 0 || looks <= count; looks++) {
         ClusterView view = cluster.look();
-        ClusterTable table = new ClusterTable(cluster, view, false);
+        ClusterTable table = new ClusterTable(cluster.config(), view, false);
         serves = table.isServing();
         // The first view contains all events from before the command started.
         List<ClusterEvent> events = looks == 1 ? List.of() : view.events();
-        if (options.output().json()) {
+        if (options.json()) {
           Map<String, @Nullable Object> document = table.document();
           document.put("changes", events.stream().map(ClusterEvent::text).toList());
           terminal().line(Json.text(document));
         } else {
-          show(table.lines(terminal(), options.cluster().argument()), events, shown);
+          show(table.text(terminal(), options.cluster().argument()), events, shown);
         }
         if (count == 0 || looks < count) {
           Thread.sleep(every);
@@ -314,7 +274,7 @@ public interface ClusterCommands {
     return exitCode(serves);
   }
 
-  private void show(List<String> table, List<ClusterEvent> events, Deque<String> shown) {
+  private void show(String table, List<ClusterEvent> events, Deque<String> shown) {
     List<String> news =
         events.stream()
             .map(event -> ClusterTable.time(event.atMillis()) + "  " + event.text())
@@ -330,7 +290,7 @@ public interface ClusterCommands {
     List<String> page = new ArrayList<>();
     page.add(terminal().bold("flotilla") + "  " + ClusterTable.time(System.currentTimeMillis()));
     page.add("");
-    page.addAll(table);
+    page.add(table);
     page.add("");
     page.addAll(shown);
     page.add(terminal().dim("Ctrl-C ends"));

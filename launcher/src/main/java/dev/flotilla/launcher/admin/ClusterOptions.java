@@ -6,6 +6,7 @@ import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
@@ -19,8 +20,12 @@ public final class ClusterOptions {
     return cluster;
   }
 
-  public OutputOption output() {
-    return output;
+  public boolean json() {
+    return output.json();
+  }
+
+  public void print(Terminal terminal, Object document, String... text) {
+    output.print(terminal, document, text);
   }
 
   /**

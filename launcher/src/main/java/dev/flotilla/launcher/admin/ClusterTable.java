@@ -7,32 +7,30 @@ import dev.flotilla.client.cluster.ClusterView.Member;
 import dev.flotilla.client.cluster.ClusterView.State;
 import dev.flotilla.client.cluster.Diagnosis;
 import dev.flotilla.client.cluster.Finding;
-import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
-import java.time.Instant;
-import java.time.ZoneId;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A table with one row per replica of a cluster. */
 public final class ClusterTable {
-  private final ClusterConnection cluster;
+  private final ClusterConfig config;
   private final ClusterView view;
   private final Diagnosis diagnosis;
   private final boolean withHash;
 
-  public ClusterTable(ClusterConnection cluster, ClusterView view, boolean withHash) {
-    this.cluster = cluster;
+  public ClusterTable(ClusterConfig config, ClusterView view, boolean withHash) {
+    this.config = config;
     this.view = view;
     this.diagnosis = view.diagnosis();
     this.withHash = withHash;
@@ -53,7 +51,7 @@ public final class ClusterTable {
     return diagnosis.isServing();
   }
 
-  private List<String> leaderless() {
+  static List<String> leaderless(ClusterView view) {
     return view.groups().stream().filter(group -> group.leader() == null).map(Group::name).toList();
   }
 
@@ -61,7 +59,7 @@ public final class ClusterTable {
     String text = state.name().toLowerCase(Locale.ROOT);
     return switch (state) {
       case LEADER -> new Cell(text, terminal::green);
-      case FOLLOWER, LEARNER -> Cell.of(text);
+      case FOLLOWER, LEARNER -> new Cell(text, UnaryOperator.identity());
       case JOINING, REMOVED -> new Cell(text, terminal::dim);
       case CANDIDATE, FAILED, REPLACED, UNREACHABLE -> new Cell(text, terminal::red);
     };
@@ -72,7 +70,7 @@ public final class ClusterTable {
    *
    * @param arguments that make a suggested command address this cluster
    */
-  public List<String> lines(Terminal terminal, String arguments) {
+  public String text(Terminal terminal, String arguments) {
     Table table =
         new Table(
             "NODE",
@@ -89,34 +87,27 @@ public final class ClusterTable {
       Member member = row.member();
       boolean isSilent = member.state() == State.UNREACHABLE;
       table.row(
-          Cell.of(cluster.nameOf(member.node().id())),
-          Cell.of(row.group().name()),
-          Cell.of(row.group().kind().text()),
+          config.nodeName(member.node().id()),
+          row.group().name(),
+          row.group().kind().text(),
           isSilent ? new Cell(member.problem(), terminal::red) : role(terminal, member.state()),
-          number(isSilent, member.replica().getTerm()),
-          number(isSilent, member.replica().getCommitIndex()),
-          number(isSilent, member.replica().getAppliedIndex()),
-          number(isSilent, lag(row)),
-          number(isSilent, member.node().status().getPid()),
-          Cell.of(withHash && !isSilent ? hash(member) : ""));
+          isSilent ? "" : member.replica().getTerm(),
+          isSilent ? "" : member.replica().getCommitIndex(),
+          isSilent ? "" : member.replica().getAppliedIndex(),
+          isSilent ? "" : lag(row),
+          isSilent ? "" : member.node().status().getPid(),
+          withHash && !isSilent ? hash(member) : "");
     }
-    return Stream.of(
-            table.lines(terminal::dim), List.of(""), advice(terminal, diagnosis, arguments))
-        .flatMap(List::stream)
-        .toList();
+    return "%s%n%n%s".formatted(table.text(terminal), advice(terminal, diagnosis, arguments));
   }
 
   /** The local time of day, to the second. */
   static String time(long millis) {
-    return Instant.ofEpochMilli(millis)
-        .atZone(ZoneId.systemDefault())
-        .toLocalTime()
-        .truncatedTo(ChronoUnit.SECONDS)
-        .toString();
+    return String.format(Locale.ROOT, "%tT", millis);
   }
 
   /** Each finding with the commands to paste, then the conclusion. */
-  static List<String> advice(Terminal terminal, Diagnosis diagnosis, String arguments) {
+  static String advice(Terminal terminal, Diagnosis diagnosis, String arguments) {
     List<String> lines = new ArrayList<>();
     for (Finding finding : diagnosis.findings()) {
       boolean isBad = finding.severity() == Severity.BAD;
@@ -130,11 +121,7 @@ public final class ClusterTable {
         diagnosis.isServing()
             ? terminal.green(diagnosis.conclusion())
             : terminal.red(diagnosis.conclusion()));
-    return lines;
-  }
-
-  private static Cell number(boolean isUnknown, long value) {
-    return isUnknown ? Cell.of("") : Cell.of(value);
+    return String.join(System.lineSeparator(), lines);
   }
 
   /**
@@ -152,7 +139,7 @@ public final class ClusterTable {
   Map<String, @Nullable Object> document() {
     return Json.object(
         "nodes", rows().stream().map(this::document).toList(),
-        "groupsWithoutLeader", leaderless(),
+        "groupsWithoutLeader", leaderless(view),
         "findings", findings(diagnosis));
   }
 
@@ -170,7 +157,7 @@ public final class ClusterTable {
 
   private Map<String, @Nullable Object> document(Row row) {
     Member member = row.member();
-    String node = cluster.nameOf(member.node().id());
+    String node = config.nodeName(member.node().id());
     if (member.state() == State.UNREACHABLE) {
       return Json.object("node", node, "group", row.group().name(), "problem", member.problem());
     }
@@ -182,7 +169,7 @@ public final class ClusterTable {
         "pid", member.node().status().getPid(),
         "role", member.state().name(),
         "term", member.replica().getTerm(),
-        "leader", leader == 0 ? null : cluster.nameOf(leader),
+        "leader", leader == 0 ? null : config.nodeName(leader),
         "commitIndex", member.replica().getCommitIndex(),
         "appliedIndex", member.replica().getAppliedIndex(),
         "lag", lag(row),

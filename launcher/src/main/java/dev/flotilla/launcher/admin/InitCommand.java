@@ -9,13 +9,13 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.launcher.config.ClusterConfig.Group;
 import dev.flotilla.launcher.node.RingSlots;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import io.grpc.Deadline;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -40,10 +40,8 @@ import picocli.CommandLine.Option;
     description = {
       "Initialises a new cluster. Run it once.",
       "",
-      "Start all its nodes first; they wait for this command. Then they elect leaders and serve. A"
-          + " second",
-      "call changes nothing. When nodes lose their disks later, they get their data from the others;"
-          + " this",
+      "Start all its nodes first; they wait for this command. Then they elect leaders and serve. A second",
+      "call changes nothing. When nodes lose their disks later, they get their data from the others; this",
       "command is not for them. flotilla up needs no init.",
       "",
       "Exit code 5 when a node or a leader is missing, 78 when one belongs to another cluster."
@@ -97,17 +95,12 @@ public final class InitCommand implements Callable<Integer> {
       String message =
           begins
               ? "Cluster %s has begun: %d nodes, groups %s."
-                  .formatted(config.clusterId(), config.nodes().size(), names(config.groups()))
+                  .formatted(
+                      config.clusterId(), config.nodes().size(), Group.names(config.groups(), " "))
               : "Cluster %s has begun before; nothing was changed.".formatted(config.clusterId());
-      options
-          .output()
-          .print(terminal, Json.object("cluster", config.clusterId(), "begun", begins), message);
+      options.print(terminal, Json.object("cluster", config.clusterId(), "begun", begins), message);
       return ExitCode.DONE;
     }
-  }
-
-  private static String names(List<ClusterConfig.Group> groups) {
-    return groups.stream().map(ClusterConfig.Group::name).collect(Collectors.joining(" "));
   }
 
   /**
@@ -117,24 +110,18 @@ public final class InitCommand implements Callable<Integer> {
    */
   private boolean awaitNodes(ClusterConfig config, ClusterConnection cluster)
       throws InterruptedException {
-    List<ClusterView> last = new ArrayList<>(List.of(ClusterView.EMPTY));
-    Poller.ofTheClock()
-        .until(
-            () -> {
-              last.set(0, cluster.look());
-              List<String> missing = missing(config, last.getFirst());
-              terminal.progress("waiting for " + String.join(", ", missing));
-              return missing.isEmpty() || hasBegun(config, last.getFirst());
-            },
+    ClusterView last =
+        Poller.SYSTEM.poll(
+            cluster::look,
+            view -> noneLeft("waiting for ", missing(config, view)) || hasBegun(config, view),
             timeout,
             PAUSE_MILLIS);
-    if (hasBegun(config, last.getFirst())) {
+    if (hasBegun(config, last)) {
       return true;
     }
-    List<String> missing = missing(config, last.getFirst());
+    List<String> missing = missing(config, last);
     if (!missing.isEmpty()) {
-      throw new CommandFailure(
-          ExitCode.NO_QUORUM,
+      throw CommandFailure.noQuorum(
           "Nothing was changed: a new cluster begins when all its nodes run, and there is no answer"
               + " from "
               + String.join(", ", missing)
@@ -144,6 +131,19 @@ public final class InitCommand implements Callable<Integer> {
               + "; then try again.");
     }
     return false;
+  }
+
+  /** Shows the names as progress. */
+  private boolean noneLeft(String prefix, List<String> names) {
+    terminal.progress(prefix + String.join(", ", names));
+    return names.isEmpty();
+  }
+
+  private static List<String> leaderless(ClusterConfig config, ClusterView view) {
+    return config.groups().stream()
+        .filter(group -> view.group(group.id()).filter(ClusterView.Group::takesWrites).isEmpty())
+        .map(Group::name)
+        .toList();
   }
 
   private static List<String> missing(ClusterConfig config, ClusterView view) {
@@ -157,8 +157,8 @@ public final class InitCommand implements Callable<Integer> {
     return view.group(meta(config).id()).filter(group -> group.commitIndex() > 0).isPresent();
   }
 
-  private static ClusterConfig.Group meta(ClusterConfig config) {
-    return config.groups().stream().filter(ClusterConfig.Group::isMeta).findFirst().orElseThrow();
+  private static Group meta(ClusterConfig config) {
+    return config.groups().stream().filter(Group::isMeta).findFirst().orElseThrow();
   }
 
   /** With different files, two nodes could begin a group of the same name side by side. */
@@ -183,15 +183,13 @@ public final class InitCommand implements Callable<Integer> {
         }
       }
     } catch (CompletionException e) {
-      throw new CommandFailure(
-          ExitCode.NO_QUORUM,
-          "Nothing was changed: a node stopped answering (" + e.getMessage() + ").",
-          "Try again.");
+      throw CommandFailure.noQuorum(
+          "Nothing was changed: a node stopped answering (" + e.getMessage() + ").", "Try again.");
     }
   }
 
   private static CommandFailure refused(String why, String advice) {
-    return new CommandFailure(ExitCode.BAD_CONFIGURATION, "Nothing was changed: " + why, advice);
+    return CommandFailure.badConfiguration("Nothing was changed: " + why, advice);
   }
 
   /**
@@ -203,7 +201,7 @@ public final class InitCommand implements Callable<Integer> {
     return config.groups().stream()
         .filter(group -> view.group(group.id()).filter(g -> g.commitIndex() > 0).isPresent())
         .filter(group -> group.nodes().stream().noneMatch(node -> knows(view, node, group.id())))
-        .map(ClusterConfig.Group::name)
+        .map(Group::name)
         .findFirst();
   }
 
@@ -232,16 +230,10 @@ public final class InitCommand implements Callable<Integer> {
             .sorted(Comparator.comparing(node -> last.contains(node.id())))
             .toList();
     for (ClusterConfig.Node node : order) {
-      Optional<String> problem =
-          cluster
-              .admin()
-              .begin(
-                  node.grpc().advertise().toString(),
-                  Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS))
-              .join();
+      Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      Optional<String> problem = cluster.admin().begin(node.grpcAddress(), deadline).join();
       if (problem.isPresent()) {
-        throw new CommandFailure(
-            ExitCode.NO_QUORUM,
+        throw CommandFailure.noQuorum(
             "Some nodes have been told to begin, but not %s: %s."
                 .formatted(node.name(), problem.get()),
             "Repeat the command when it runs; it goes on from there.");
@@ -251,26 +243,14 @@ public final class InitCommand implements Callable<Integer> {
 
   private void awaitLeaders(ClusterConfig config, ClusterConnection cluster, boolean begins)
       throws InterruptedException {
-    List<String> without = new ArrayList<>();
-    boolean all =
-        Poller.ofTheClock()
-            .until(
-                () -> {
-                  ClusterView view = cluster.look();
-                  without.clear();
-                  config.groups().stream()
-                      .filter(group ->
-                          view.group(group.id()).filter(ClusterView.Group::takesWrites).isEmpty())
-                      .map(ClusterConfig.Group::name)
-                      .forEach(without::add);
-                  terminal.progress("waiting for leaders of " + String.join(", ", without));
-                  return without.isEmpty();
-                },
-                timeout,
-                PAUSE_MILLIS);
-    if (!all) {
-      throw new CommandFailure(
-          ExitCode.NO_QUORUM,
+    List<String> without =
+        Poller.SYSTEM.poll(
+            () -> leaderless(config, cluster.look()),
+            groups -> noneLeft("waiting for leaders of ", groups),
+            timeout,
+            PAUSE_MILLIS);
+    if (!without.isEmpty()) {
+      throw CommandFailure.noQuorum(
           (begins
                   ? "All nodes have been told to begin, but there is no leader yet of "
                   : "The cluster has begun before; nothing was changed. But there is no leader of ")

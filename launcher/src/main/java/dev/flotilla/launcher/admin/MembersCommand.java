@@ -6,6 +6,7 @@ import dev.flotilla.client.cluster.ClusterView.Member;
 import dev.flotilla.client.cluster.Diagnosis;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
@@ -40,7 +41,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla members remove g1 n3         removes n3; its process may be stopped afterwards"
     })
 public final class MembersCommand implements Callable<Integer> {
-  private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /**
    * A group that has lost its leader elects another within two seconds, unless it has no majority.
@@ -81,49 +82,41 @@ public final class MembersCommand implements Callable<Integer> {
               description = "As in g1. Default: all groups.")
           @Nullable String group) {
     String wanted = group == null ? null : options.cluster().config().groupNamed(group).name();
-    try (ClusterConnection cluster = options.connect(LOOK_TIMEOUT, false)) {
+    try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, false)) {
       ClusterView view = cluster.look().only(wanted);
-      List<Group> groups = view.groups();
+      ClusterConfig config = cluster.config();
       Diagnosis diagnosis = view.diagnosis();
-      if (options.output().json()) {
-        terminal.line(
-            Json.text(
-                Json.object(
-                    "groups",
-                    groups.stream().map(each -> document(cluster, each)).toList(),
-                    "groupsWithoutLeader",
-                    groups.stream().filter(each -> each.leader() == null).map(Group::name).toList(),
-                    "findings",
-                    ClusterTable.findings(diagnosis))));
-      } else {
-        table(cluster, groups).print(terminal);
-        if (!diagnosis.findings().isEmpty()) {
-          terminal.line();
-          ClusterTable.advice(terminal, diagnosis, options.cluster().argument())
-              .forEach(terminal::line);
-        }
+      Map<String, @Nullable Object> document =
+          Json.object(
+              "groups", view.groups().stream().map(each -> document(config, each)).toList(),
+              "groupsWithoutLeader", ClusterTable.leaderless(view),
+              "findings", ClusterTable.findings(diagnosis));
+      options.print(terminal, document, table(config, view.groups()).text(terminal));
+      if (!options.json() && !diagnosis.findings().isEmpty()) {
+        terminal.line();
+        terminal.line(ClusterTable.advice(terminal, diagnosis, options.cluster().argument()));
       }
       return diagnosis.isServing() ? ExitCode.DONE : ExitCode.NO_QUORUM;
     }
   }
 
-  private Table table(ClusterConnection cluster, List<Group> groups) {
+  private Table table(ClusterConfig config, List<Group> groups) {
     Table table = new Table("GROUP", "NODE", "PART", "ADDRESS", ">LAG", ">HEARD");
     for (Group each : groups) {
       for (Member member : each.members()) {
         String part = part(each, member);
         Long heard = member.sinceContactMillis();
         table.row(
-            Cell.of(each.name()),
-            Cell.of(cluster.nameOf(member.node().id())),
+            each.name(),
+            config.nodeName(member.node().id()),
             switch (part) {
               case "leader" -> new Cell(part, terminal::green);
-              case "voter" -> Cell.of(part);
+              case "voter" -> part;
               default -> new Cell(part, terminal::yellow);
             },
-            Cell.of(member.node().address()),
-            Cell.of(member.lag() == null ? "" : member.lag().toString()),
-            Cell.of(heard == null ? "" : heard + " ms"));
+            member.node().address(),
+            member.lag(),
+            heard == null ? "" : heard + " ms");
       }
     }
     return table;
@@ -136,20 +129,20 @@ public final class MembersCommand implements Callable<Integer> {
     return member.leaving() ? "leaving" : member.voter() ? "voter" : "learner";
   }
 
-  private static Map<String, @Nullable Object> document(ClusterConnection cluster, Group group) {
+  private static Map<String, @Nullable Object> document(ClusterConfig config, Group group) {
     Member leader = group.leader();
     return Json.object(
         "group", group.name(),
-        "leader", leader == null ? null : cluster.nameOf(leader.node().id()),
+        "leader", leader == null ? null : config.nodeName(leader.node().id()),
         "term", group.term(),
         "changing", group.changing(),
-        "members", group.members().stream().map(each -> document(cluster, group, each)).toList());
+        "members", group.members().stream().map(each -> document(config, group, each)).toList());
   }
 
   private static Map<String, @Nullable Object> document(
-      ClusterConnection cluster, Group group, Member member) {
+      ClusterConfig config, Group group, Member member) {
     return Json.object(
-        "node", cluster.nameOf(member.node().id()),
+        "node", config.nodeName(member.node().id()),
         "id", member.node().id(),
         "part", part(group, member),
         "address", member.node().address(),
@@ -163,8 +156,7 @@ public final class MembersCommand implements Callable<Integer> {
         "Adds a node to a group.",
         "",
         "It becomes a learner, catches up, and then votes. The node must run and wait for it",
-        "(flotilla node NODE --join GROUP). Exit code 1 when the group refuses, 5 when nobody"
-            + " leads",
+        "(flotilla node NODE --join GROUP). Exit code 1 when the group refuses, 5 when nobody leads",
         "it."
       },
       footer = {
@@ -190,8 +182,7 @@ public final class MembersCommand implements Callable<Integer> {
         "Removes a node from a group.",
         "",
         "A leader transfers its leadership first. The node's process goes on and can be stopped",
-        "afterwards. Exit code 3 when the node is no member, 1 when the group refuses (the last"
-            + " voter",
+        "afterwards. Exit code 3 when the node is no member, 1 when the group refuses (the last voter",
         "stays), 5 when nobody leads it."
       },
       footer = "  flotilla members remove g1 n3")
@@ -211,8 +202,7 @@ public final class MembersCommand implements Callable<Integer> {
       description = {
         "Adds one node to a group and removes another, as one change.",
         "",
-        "The new node learns first; in the moment it begins to vote the other is removed. Until"
-            + " then",
+        "The new node learns first; in the moment it begins to vote the other is removed. Until then",
         "the voters are as they were, so a dead node can be replaced as well as one that runs."
       },
       footer = {
@@ -243,7 +233,6 @@ public final class MembersCommand implements Callable<Integer> {
     @Option(
         names = "--timeout",
         paramLabel = "TIME",
-        defaultValue = "10m",
         converter = DurationConverter.class,
         description =
             "How long the new member may take to catch up, as in 90s or 1h. After that it is removed again and nothing has changed. Default: 10m.")

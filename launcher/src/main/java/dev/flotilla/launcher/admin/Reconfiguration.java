@@ -1,13 +1,12 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.client.cluster.ClusterView.Group;
 import dev.flotilla.client.cluster.ClusterView.Member;
-import dev.flotilla.client.cluster.NodeAnswer;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.launcher.config.ClusterDocument;
 import dev.flotilla.launcher.config.HostPort;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -18,7 +17,6 @@ import dev.flotilla.proto.admin.v1.ChangeStage;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
-import dev.flotilla.proto.admin.v1.StatusRequest;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -26,8 +24,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,15 +36,13 @@ final class Reconfiguration implements AutoCloseable {
   static final Duration NO_CATCH_UP = Duration.ofSeconds(30);
 
   private static final long PAUSE_MILLIS = 200;
-  private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /**
    * Added to the catch-up time: for finding leaders, and for the steps after the new member caught
    * up.
    */
   private static final Duration GRACE = Duration.ofSeconds(20);
-
-  private static final Pattern NUMBER = Pattern.compile("\\d{1,5}$");
 
   private final Terminal terminal;
   private final ClusterOptions options;
@@ -72,26 +66,26 @@ final class Reconfiguration implements AutoCloseable {
     this.options = options;
     this.config = options.cluster().config();
     this.group = config.groupNamed(group);
-    this.cluster = new ClusterConnection(config, LOOK_TIMEOUT, false);
+    this.cluster = new ClusterConnection(config, STATUS_TIMEOUT, false);
     this.leaderTimeout = leaderTimeout;
   }
 
   /**
    * Sets the node to add.
    *
-   * @param told its gRPC address; null = the one in the cluster file
+   * @param given its gRPC address; null = the one in the cluster file
    * @throws CommandFailure when the node does not answer or hosts no replica of the group: it could
    *     never catch up
    */
-  Reconfiguration add(String name, @Nullable String told) {
+  Reconfiguration add(String name, @Nullable String given) {
     added = node(name);
     String start =
         "flotilla node " + name + " --join " + group.name() + options.cluster().argument();
-    if (told == null) {
+    if (given == null) {
       address =
           config
               .node(name)
-              .map(node -> node.grpc().advertise().toString())
+              .map(ClusterConfig.Node::grpcAddress)
               .orElseThrow(() ->
                   CommandFailure.usage(
                       "The cluster file does not say where " + name + " is.",
@@ -99,21 +93,16 @@ final class Reconfiguration implements AutoCloseable {
                           .formatted(start)));
     } else {
       address =
-          HostPort.parse(told)
+          HostPort.parse(given)
               .filter(parsed -> !parsed.isWildcard())
               .map(HostPort::toString)
               .orElseThrow(() ->
                   CommandFailure.usage(
-                      "--address: expected host:port of the node's gRPC server, found " + told,
+                      "--address: expected host:port of the node's gRPC server, found " + given,
                       ""));
     }
-    NodeAnswer answer =
-        cluster
-            .admin()
-            .status(
-                address, StatusRequest.getDefaultInstance(), Deadline.after(2, TimeUnit.SECONDS))
-            .join();
-    if (!(answer instanceof NodeAnswer.Answered(NodeStatus status))) {
+    NodeStatus status = cluster.status(address).orElse(null);
+    if (status == null) {
       throw CommandFailure.failed(
           name + " does not answer at " + address + ".", "Start it first: " + start);
     }
@@ -141,8 +130,7 @@ final class Reconfiguration implements AutoCloseable {
     // An earlier, interrupted replacement may have removed the node already.
     boolean wasReplaced = added != 0 && isVoter(now, added);
     if (!now.members().isEmpty() && now.member(removed).isEmpty() && !wasReplaced) {
-      throw new CommandFailure(
-          ExitCode.NOT_FOUND,
+      throw CommandFailure.notFound(
           name + " is no member of " + group.name() + ".",
           "Its members are " + names(now.members()) + ".");
     }
@@ -154,15 +142,9 @@ final class Reconfiguration implements AutoCloseable {
    * name.
    */
   private int node(String name) {
-    Matcher number = NUMBER.matcher(name);
-    int id =
-        config
-            .node(name)
-            .map(ClusterConfig.Node::id)
-            .orElseGet(() -> number.find() ? Integer.parseInt(number.group()) : 0);
-    if (id < 1 || id > 65_535) {
-      throw new CommandFailure(
-          ExitCode.NOT_FOUND,
+    int id = config.node(name).map(ClusterConfig.Node::id).orElse(ClusterDocument.idOf(name));
+    if (id < 1 || id > ClusterDocument.MAX_ID) {
+      throw CommandFailure.notFound(
           "The cluster file has no node " + name + ", and its name ends with no number.",
           "Name a node as in n10.");
     }
@@ -170,8 +152,7 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   private Group look() {
-    ClusterView view = cluster.look();
-    return view.group(group.id()).orElseThrow();
+    return cluster.look().group(group.id()).orElseThrow();
   }
 
   private static boolean isVoter(Group members, int node) {
@@ -226,8 +207,7 @@ final class Reconfiguration implements AutoCloseable {
         leaderDeadline = System.nanoTime() + leaderTimeout.toNanos();
       }
       if (System.nanoTime() - deadline >= 0 || System.nanoTime() - leaderDeadline >= 0) {
-        throw new CommandFailure(
-            ExitCode.NO_QUORUM,
+        throw CommandFailure.noQuorum(
             group.name()
                 + (asked
                     ? ": leadership was lost meanwhile, and nobody can say how it ended."
@@ -254,12 +234,12 @@ final class Reconfiguration implements AutoCloseable {
               .join()
               .orElse(ChangeMembersProgress.getDefaultInstance());
     } catch (CompletionException e) {
-      if (e.getCause() instanceof IllegalArgumentException senseless) {
-        throw CommandFailure.usage(String.valueOf(senseless.getMessage()), "");
+      if (e.getCause() instanceof IllegalArgumentException invalid) {
+        throw CommandFailure.usage(String.valueOf(invalid.getMessage()), "");
       }
       throw e;
     }
-    if (last.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED && !movedOn(last, leader)) {
+    if (last.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED && !leaderChanged(last, leader)) {
       String why = last.getMessage();
       throw CommandFailure.failed(
           "%s: %s%s Its members are as they were."
@@ -270,7 +250,7 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   /** Whether the change was refused only because another node leads now. */
-  private boolean movedOn(ChangeMembersProgress refusal, Member asked) {
+  private boolean leaderChanged(ChangeMembersProgress refusal, Member asked) {
     if (refusal.getLeader() != 0) {
       return refusal.getLeader() != asked.node().id();
     }
@@ -279,7 +259,7 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   private void print(ChangeMembersProgress step) {
-    String name = cluster.nameOf(added);
+    String name = config.nodeName(added);
     String text =
         switch (step.getStage()) {
           case CHANGE_STAGE_ADDING_LEARNER -> name + " becomes a learner";
@@ -289,7 +269,7 @@ final class Reconfiguration implements AutoCloseable {
           case CHANGE_STAGE_CHANGING_VOTERS -> "the voters change";
           default -> step.getMessage();
         };
-    if (options.output().json()) {
+    if (options.json()) {
       String stage = step.getStage().name().substring("CHANGE_STAGE_".length());
       Map<String, @Nullable Object> document =
           Json.object(
@@ -309,22 +289,18 @@ final class Reconfiguration implements AutoCloseable {
 
   private void printDone(Group members) {
     List<Member> voters = members.voters();
-    if (options.output().json()) {
-      List<Member> learners = members.members().stream().filter(member -> !member.voter()).toList();
-      terminal.line(
-          Json.text(
-              Json.object(
-                  "group", group.name(),
-                  "stage", "done",
-                  "voters", nameList(voters),
-                  "learners", nameList(learners))));
-      return;
-    }
-    terminal.line(
+    List<Member> learners = members.members().stream().filter(member -> !member.voter()).toList();
+    options.print(
+        terminal,
+        Json.object(
+            "group", group.name(),
+            "stage", "done",
+            "voters", nameList(voters),
+            "learners", nameList(learners)),
         "%s The voters of %s are %s."
             .formatted(terminal.green("Done."), group.name(), names(voters)));
     int count = voters.size();
-    if (count % 2 == 0) {
+    if (count % 2 == 0 && !options.json()) {
       terminal.line(
           terminal.dim(
               "%d voters tolerate the loss of %d, no more than %d would: add another, or remove one."
@@ -337,7 +313,7 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   private List<String> nameList(List<Member> members) {
-    return members.stream().map(member -> cluster.nameOf(member.node().id())).toList();
+    return members.stream().map(member -> config.nodeName(member.node().id())).toList();
   }
 
   @Override

@@ -2,7 +2,9 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import java.util.ArrayList;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.config.ClusterConfig;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,13 +49,25 @@ public final class StateComparison {
 
   private final Map<String, Seen> groups = new TreeMap<>();
 
-  public void add(ClusterConnection cluster, ClusterView view) {
+  /** Polls the replicas until the comparison is complete. Returns false when the time is over. */
+  public boolean poll(ClusterConnection cluster, Duration timeout) throws InterruptedException {
+    // During the pause, followers learn the latest commit index and apply up to it.
+    return Poller.SYSTEM.until(
+        () -> {
+          add(cluster.config(), cluster.look());
+          return isComplete();
+        },
+        timeout,
+        50);
+  }
+
+  private void add(ClusterConfig config, ClusterView view) {
     for (ClusterView.Group group : view.groups()) {
       for (ClusterView.Member member : group.members()) {
         boolean answers = member.state().isActive();
         add(
             group.name(),
-            cluster.nameOf(member.node().id()),
+            config.nodeName(member.node().id()),
             member.replica().getAppliedIndex(),
             answers ? ClusterTable.hash(member) : null);
       }
@@ -66,12 +80,9 @@ public final class StateComparison {
   void add(String group, String node, long index, @Nullable String hash) {
     Seen seen = groups.computeIfAbsent(group, none -> new Seen());
     seen.nodes.add(node);
-    if (hash != null) {
-      add(seen, node, index, hash);
+    if (hash == null) {
+      return;
     }
-  }
-
-  private static void add(Seen seen, String node, long index, String hash) {
     Map<String, String> at = seen.hashes.computeIfAbsent(index, none -> new TreeMap<>());
     at.put(node, hash);
     if (at.size() > 1) {
@@ -101,27 +112,19 @@ public final class StateComparison {
   }
 
   /** Whether, in every group, all replicas were compared or one is known to differ. */
-  public boolean isComplete() {
+  boolean isComplete() {
     return groups.values().stream()
         .allMatch(seen -> !seen.differing.isEmpty() || seen.compared.containsAll(seen.nodes));
   }
 
   public List<Verdict> verdicts() {
-    List<Verdict> verdicts = new ArrayList<>();
-    groups.forEach((group, seen) -> {
-      Set<String> same = new TreeSet<>(seen.compared);
-      same.removeAll(seen.differing);
-      Set<String> uncompared = new TreeSet<>(seen.nodes);
-      uncompared.removeAll(seen.compared);
-      verdicts.add(
-          new Verdict(
-              group,
-              List.copyOf(same),
-              seen.index,
-              seen.hash,
-              List.copyOf(seen.differing),
-              List.copyOf(uncompared)));
-    });
-    return verdicts;
+    return groups.entrySet().stream().map(each -> verdict(each.getKey(), each.getValue())).toList();
+  }
+
+  private static Verdict verdict(String group, Seen seen) {
+    List<String> differing = List.copyOf(seen.differing);
+    List<String> same = seen.compared.stream().filter(node -> !differing.contains(node)).toList();
+    List<String> rest = seen.nodes.stream().filter(node -> !seen.compared.contains(node)).toList();
+    return new Verdict(group, same, seen.index, seen.hash, differing, rest);
   }
 }

@@ -6,6 +6,7 @@ import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.node.StatusDocuments;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -27,8 +27,7 @@ import picocli.CommandLine.Parameters;
     name = "step-down",
     description = {
       "Transfers leadership to the most up-to-date follower; no request fails.",
-      "Of a group: its leader, asked through the balancer. Of a node: every group it leads, as"
-          + " before it",
+      "Of a group: its leader, asked through the balancer. Of a node: every group it leads, as before it",
       "is stopped.",
       "Exit code 5 when nobody took over."
     },
@@ -78,38 +77,28 @@ public final class StepDownCommand implements Callable<Integer> {
           reply.status() == 404 ? "flotilla status names groups and nodes." : "");
     }
     boolean done = reply.document().path("done").asBoolean(false);
-    if (options.output().json()) {
-      terminal.line(reply.document().toString());
-    } else {
-      String message = reply.document().path("message").asString("");
-      terminal.line(done ? message : terminal.red(message));
-    }
+    String message = reply.document().path("message").asString("");
+    options.print(terminal, reply.document(), done ? message : terminal.red(message));
     return done ? ExitCode.DONE : ExitCode.NO_QUORUM;
   }
 
   private int ofNode(ClusterConfig config, ClusterConfig.Node node) {
     try (ClusterConnection cluster = new ClusterConnection(config, TIMEOUT, false)) {
-      List<Transfer> transfers =
+      TransferLeadershipReply reply =
           cluster
               .admin()
               .transferLeadership(
-                  node.grpc().advertise().toString(),
+                  node.grpcAddress(),
                   TransferLeadershipRequest.newBuilder().setTimeoutMillis(TRANSFER_MILLIS).build(),
                   Deadline.after(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
               .join()
-              .map(TransferLeadershipReply::getTransfersList)
               .orElseThrow(() ->
                   CommandFailure.failed(
                       who + " does not answer; it may have transferred its leaderships.",
                       "See: flotilla status"));
-      if (options.output().json()) {
-        terminal.line(
-            Json.text(
-                Json.object(
-                    "node",
-                    who,
-                    "transfers",
-                    transfers.stream().map(each -> document(config, each)).toList())));
+      List<Transfer> transfers = reply.getTransfersList();
+      if (options.json()) {
+        terminal.line(Json.text(new StatusDocuments(config, node).transfers(reply)));
       } else if (transfers.isEmpty()) {
         terminal.line(who + " leads no group; nothing was done");
       } else {
@@ -126,13 +115,5 @@ public final class StepDownCommand implements Callable<Integer> {
       }
       return transfers.stream().allMatch(Transfer::getDone) ? ExitCode.DONE : ExitCode.NO_QUORUM;
     }
-  }
-
-  private static Map<String, @Nullable Object> document(ClusterConfig config, Transfer transfer) {
-    return Json.object(
-        "group", config.groupName(transfer.getGroup()),
-        "done", transfer.getDone(),
-        "leader", transfer.getLeader() == 0 ? null : config.nodeName(transfer.getLeader()),
-        "message", transfer.getMessage());
   }
 }

@@ -7,7 +7,6 @@ import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterConfig.Tls;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
-import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.tls.CertificateIdentity;
 import java.io.IOException;
@@ -21,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.bouncycastle.asn1.x509.GeneralName;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,8 +37,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Makes, renews, lists and revokes the certificates of a cluster.",
       "",
-      "They are made where ca.key is, and copied from there: to every machine ca.crt, ca.crl and"
-          + " the",
+      "They are made where ca.key is, and copied from there: to every machine ca.crt, ca.crl and the",
       "files of its own processes. Running processes take new files within seconds."
     },
     footer = {
@@ -53,8 +52,9 @@ public final class CertCommand implements Runnable {
       "A node, as in n1; balancer; admin; or ROLE/NAME, as in admin/anna, user/anna, client/orders"
           + " or monitor/prometheus.";
 
-  /** Of the uniform resource identifiers, host names and addresses among a certificate's names. */
-  private static final Set<Integer> ADDRESS_TYPES = Set.of(2, 7);
+  /** The types of subject alternative names that are host names and IP addresses. */
+  private static final Set<Integer> ADDRESS_TYPES =
+      Set.of(GeneralName.dNSName, GeneralName.iPAddress);
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -70,11 +70,11 @@ public final class CertCommand implements Runnable {
   }
 
   /** The cluster file, and the folder it names or should name. */
-  private record Place(ClusterConfig config, CertificateFolder certificates) {
-    static Place of(ClusterOptions options) {
+  private record Target(ClusterConfig config, CertificateFolder certificates) {
+    static Target of(ClusterOptions options) {
       ClusterConfig config = options.cluster().config();
       Tls tls = config.security().tls();
-      return new Place(
+      return new Target(
           config,
           new CertificateFolder(
               tls == null
@@ -82,32 +82,27 @@ public final class CertCommand implements Runnable {
                   : tls.directory()));
     }
 
-    void requireAuthority() {
-      if (!certificates.hasAuthority()) {
+    static Target withAuthority(ClusterOptions options) {
+      Target target = of(options);
+      if (!target.certificates.hasAuthority()) {
         throw CommandFailure.failed(
-            "There are no certificates in " + certificates.path() + ".",
+            "There are no certificates in " + target.certificates.path() + ".",
             "Make them with: flotilla cert create");
       }
+      return target;
     }
   }
 
   @Command(
       name = "create",
       description = {
-        "Makes the certificates that are missing: of all processes in the cluster file and of"
-            + " admin, or of",
-        "those named. The first time also the authority that signs them, whose key ca.key stays"
-            + " here."
+        "Makes the certificates that are missing: of all processes in the cluster file and of admin, or of",
+        "those named. The first time also the authority that signs them, whose key ca.key stays here."
       })
   int create(
       @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER)
           @Nullable List<String> holders,
-      @Option(
-              names = "--days",
-              paramLabel = "N",
-              defaultValue = "365",
-              description = "How long they are valid. Default: 365.")
-          int days,
+      @Mixin DaysOption days,
       @Option(
               names = "--address",
               paramLabel = "HOST",
@@ -117,24 +112,22 @@ public final class CertCommand implements Runnable {
           @Nullable List<String> addresses,
       @Mixin ClusterOptions options)
       throws IOException {
-    Place place = Place.of(options);
+    Target target = Target.of(options);
     Instant now = Instant.now();
     List<String> made =
-        place.certificates.createMissing(
-            place.config,
-            wanted(place.config, holders),
+        target.certificates.createMissing(
+            target.config,
+            wanted(target.config, holders),
             addresses == null ? List.of() : addresses,
-            lifetime(days),
+            days.lifetime(),
             now);
-    options
-        .output()
-        .print(
-            terminal,
-            Json.object("directory", place.certificates.path().toString(), "made", made),
-            made.isEmpty()
-                ? "All of them exist in " + place.certificates.path() + "."
-                : "Made in %s: %s.".formatted(place.certificates.path(), String.join(", ", made)));
-    if (!options.output().json() && place.config.security().tls() == null) {
+    options.print(
+        terminal,
+        Json.object("directory", target.certificates.path().toString(), "made", made),
+        made.isEmpty()
+            ? "All of them exist in " + target.certificates.path() + "."
+            : "Made in %s: %s.".formatted(target.certificates.path(), String.join(", ", made)));
+    if (!options.json() && target.config.security().tls() == null) {
       terminal.line("Add this line to the cluster file, and start its processes again:");
       terminal.line("  tls: " + Tls.DIRECTORY);
     }
@@ -148,99 +141,81 @@ public final class CertCommand implements Runnable {
         : holders.stream().map(holder -> CertificateNames.of(config, holder)).toList();
   }
 
-  private static Duration lifetime(int days) {
-    if (days < 1 || days > 3_650) {
-      throw CommandFailure.usage("--days must be from 1 to 3650.", "");
-    }
-    return Duration.ofDays(days);
-  }
+  static final class DaysOption {
+    @Option(
+        names = "--days",
+        paramLabel = "N",
+        description = "How long they are valid. Default: 365.")
+    private int days = 365;
 
-  private static Set<String> union(Collection<String> some, Collection<String> others) {
-    Set<String> all = new LinkedHashSet<>(some);
-    all.addAll(others);
-    return all;
+    Duration lifetime() {
+      if (days < 1 || days > 3_650) {
+        throw CommandFailure.usage("--days must be from 1 to 3650.", "");
+      }
+      return Duration.ofDays(days);
+    }
   }
 
   @Command(
       name = "renew",
       description = {
-        "Makes certificates anew: all, or those named. They keep their addresses and get those of"
-            + " the",
+        "Makes certificates anew: all, or those named. They keep their addresses and get those of the",
         "cluster file. The earlier ones stay valid until they expire or are revoked.",
         "",
-        "renew ca makes another authority. In this order, each step copied to all machines before"
-            + " the",
+        "renew ca makes another authority. In this order, each step copied to all machines before the",
         "next one: renew ca, renew, revoke ca."
       })
   int renew(
       @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER + " Or ca.")
           @Nullable List<String> holders,
-      @Option(
-              names = "--days",
-              paramLabel = "N",
-              defaultValue = "365",
-              description = "How long they are valid. Default: 365.")
-          int days,
+      @Mixin DaysOption days,
       @Mixin ClusterOptions options)
       throws IOException {
-    Place place = Place.of(options);
-    place.requireAuthority();
+    Target target = Target.withAuthority(options);
     Instant now = Instant.now();
     List<String> made = new ArrayList<>();
     if (holders != null && holders.equals(List.of(CertificateFolder.CA))) {
-      place.certificates.createAuthority(place.config.clusterId(), now);
+      target.certificates.createAuthority(target.config.clusterId(), now);
       made.add(CertificateFolder.CA);
     } else {
-      Map<String, X509Certificate> issued = place.certificates.issued();
-      issued.keySet().retainAll(files(place, holders, issued));
+      Map<String, X509Certificate> issued = target.certificates.issued();
+      issued.keySet().retainAll(files(target, holders, issued));
       for (Map.Entry<String, X509Certificate> one : issued.entrySet()) {
         List<CertificateIdentity> identities = CertificateIdentity.of(one.getValue());
         if (!identities.isEmpty()) {
           CertificateIdentity identity = identities.getFirst();
-          place.certificates.issue(
-              one.getKey(),
-              identity,
-              union(addresses(one.getValue()), fileAddresses(place.config, identity)),
-              lifetime(days),
-              now);
+          Set<String> addresses = addresses(one.getValue());
+          CertificateNames.all(target.config).stream()
+              .filter(holder -> holder.identity().equals(identity))
+              .forEach(holder -> addresses.addAll(holder.addresses()));
+          target.certificates.issue(one.getKey(), identity, addresses, days.lifetime(), now);
           made.add(one.getKey());
         }
       }
     }
-    options
-        .output()
-        .print(
-            terminal,
-            Json.object("directory", place.certificates.path().toString(), "made", made),
-            "Renewed in %s: %s.".formatted(place.certificates.path(), String.join(", ", made)));
+    options.print(
+        terminal,
+        Json.object("directory", target.certificates.path().toString(), "made", made),
+        "Renewed in %s: %s.".formatted(target.certificates.path(), String.join(", ", made)));
     return ExitCode.DONE;
   }
 
   private static List<String> files(
-      Place place, @Nullable List<String> holders, Map<String, X509Certificate> issued) {
+      Target target, @Nullable List<String> holders, Map<String, X509Certificate> issued) {
     if (holders == null || holders.isEmpty()) {
       return List.copyOf(issued.keySet());
     }
     List<String> files = new ArrayList<>();
     for (String holder : holders) {
-      String file = CertificateNames.of(place.config, holder).file();
+      String file = CertificateNames.of(target.config, holder).file();
       if (!issued.containsKey(file)) {
-        throw new CommandFailure(
-            ExitCode.NOT_FOUND,
-            "%s has no certificate in %s.".formatted(holder, place.certificates.path()),
+        throw CommandFailure.notFound(
+            "%s has no certificate in %s.".formatted(holder, target.certificates.path()),
             "Make one with: flotilla cert create " + holder);
       }
       files.add(file);
     }
     return files;
-  }
-
-  private static Set<String> fileAddresses(ClusterConfig config, CertificateIdentity identity) {
-    return CertificateNames.all(config).stream()
-        .filter(holder -> holder.identity().equals(identity))
-        .findFirst()
-        .map(CertificateNames::addresses)
-        .orElse(Set.of());
   }
 
   private static Set<String> addresses(X509Certificate certificate) {
@@ -262,23 +237,18 @@ public final class CertCommand implements Runnable {
       name = "list",
       description = "Shows all certificates: whose, until when, for what addresses.")
   int list(@Mixin ClusterOptions options) throws IOException {
-    Place place = Place.of(options);
-    place.requireAuthority();
+    Target target = Target.withAuthority(options);
     Instant now = Instant.now();
     Table table = new Table("FILE", "WHO", ">DAYS LEFT", "STATE", "ADDRESSES");
     List<Map<String, @Nullable Object>> documents = new ArrayList<>();
-    for (X509Certificate authority : place.certificates.authorities()) {
+    for (X509Certificate authority : target.certificates.authorities()) {
       add(table, documents, CertificateFolder.CA, authority, false, now);
     }
-    for (Map.Entry<String, X509Certificate> one : place.certificates.issued().entrySet()) {
-      boolean revoked = place.certificates.isRevoked(one.getValue());
+    for (Map.Entry<String, X509Certificate> one : target.certificates.issued().entrySet()) {
+      boolean revoked = target.certificates.isRevoked(one.getValue());
       add(table, documents, one.getKey(), one.getValue(), revoked, now);
     }
-    if (options.output().json()) {
-      terminal.line(Json.text(Json.object("certificates", documents)));
-    } else {
-      table.print(terminal);
-    }
+    options.print(terminal, Json.object("certificates", documents), table.text(terminal));
     return ExitCode.DONE;
   }
 
@@ -298,11 +268,7 @@ public final class CertCommand implements Runnable {
     String state = revoked ? "revoked" : expires.isBefore(now) ? "expired" : "valid";
     Set<String> addresses = addresses(certificate);
     table.row(
-        Cell.of(file),
-        Cell.of(who),
-        Cell.of(Duration.between(now, expires).toDays()),
-        Cell.of(state),
-        Cell.of(String.join(" ", addresses)));
+        file, who, Duration.between(now, expires).toDays(), state, String.join(" ", addresses));
     documents.add(
         Json.object(
             "file", file,
@@ -315,24 +281,21 @@ public final class CertCommand implements Runnable {
   @Command(
       name = "revoke",
       description = {
-        "Revokes all certificates of a holder, also renewed ones. Processes that see the new ca.crl"
-            + " refuse",
-        "them within seconds, and end their connections. revoke ca stops trusting earlier"
-            + " authorities."
+        "Revokes all certificates of a holder, also renewed ones. Processes that see the new ca.crl refuse",
+        "them within seconds, and end their connections. revoke ca stops trusting earlier authorities."
       })
   int revoke(
       @Parameters(paramLabel = "HOLDER", description = HOLDER + " Or ca.") String holder,
       @Mixin ClusterOptions options)
       throws IOException {
-    Place place = Place.of(options);
-    place.requireAuthority();
+    Target target = Target.withAuthority(options);
     if (holder.equals(CertificateFolder.CA)) {
-      requireNoEarlier(place.certificates);
-      place.certificates.forgetEarlierAuthorities();
+      requireNoEarlier(target.certificates);
+      target.certificates.forgetEarlierAuthorities();
     } else {
-      String file = files(place, List.of(holder), place.certificates.issued()).getFirst();
-      place.certificates.revoke(file, Instant.now());
-      if (place.certificates.hasValidPredecessor(file)) {
+      String file = files(target, List.of(holder), target.certificates.issued()).getFirst();
+      target.certificates.revoke(file, Instant.now());
+      if (target.certificates.hasValidPredecessor(file)) {
         throw CommandFailure.failed(
             "Revoked, but "
                 + holder
@@ -340,17 +303,12 @@ public final class CertCommand implements Runnable {
             "End it with: flotilla cert revoke ca");
       }
     }
-    options
-        .output()
-        .print(
-            terminal,
-            Json.object("revoked", holder),
-            "Revoked. On other machines once they have "
-                + place
-                    .certificates
-                    .path()
-                    .resolve(holder.equals(CertificateFolder.CA) ? "ca.crt" : "ca.crl")
-                + ".");
+    String changed = holder.equals(CertificateFolder.CA) ? "ca.crt" : "ca.crl";
+    options.print(
+        terminal,
+        Json.object("revoked", holder),
+        "Revoked. On other machines once they have %s."
+            .formatted(target.certificates.path().resolve(changed)));
     return ExitCode.DONE;
   }
 

@@ -17,7 +17,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Date;
-import java.util.stream.Stream;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -31,6 +32,7 @@ import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CRLConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CRLHolder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
@@ -45,7 +47,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   private static final Duration LIFETIME = Duration.ofDays(3_650);
 
   /** The other machines' clocks may be behind. */
-  private static final Duration EARLIER = Duration.ofHours(1);
+  private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
   private static final String SIGNATURE = "SHA256withECDSA";
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -67,7 +69,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
           new JcaX509v3CertificateBuilder(
               name,
               serial,
-              Date.from(now.minus(EARLIER)),
+              Date.from(now.minus(CLOCK_SKEW)),
               Date.from(now.plus(LIFETIME)),
               name,
               pair.getPublic());
@@ -79,7 +81,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
           false,
           new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
       return new CertificateAuthority(sign(builder, pair.getPrivate()), pair.getPrivate());
-    } catch (GeneralSecurityException | IOException e) {
+    } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
       throw new IllegalStateException("no certificate could be made", e);
     }
   }
@@ -97,7 +99,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
           new JcaX509v3CertificateBuilder(
               X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
               serial(),
-              Date.from(now.minus(EARLIER)),
+              Date.from(now.minus(CLOCK_SKEW)),
               Date.from(end.isAfter(last) ? last : end),
               new X500NameBuilder(BCStyle.INSTANCE)
                   .addRDN(BCStyle.O, identity.cluster())
@@ -121,25 +123,19 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
           new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate));
       builder.addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
       return new Issued(sign(builder, key), pair.getPrivate());
-    } catch (GeneralSecurityException | IOException e) {
+    } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
       throw new IllegalStateException("no certificate could be made", e);
     }
   }
 
   private static GeneralNames names(CertificateIdentity identity, Collection<String> addresses) {
-    Stream<GeneralName> servers =
-        addresses.stream()
-            .map(CertificateAuthority::canonical)
-            .distinct()
-            .map(address ->
-                new GeneralName(
-                    isIp(address) ? GeneralName.iPAddress : GeneralName.dNSName, address));
-    return new GeneralNames(
-        Stream.concat(
-                Stream.of(
-                    new GeneralName(GeneralName.uniformResourceIdentifier, identity.toString())),
-                servers)
-            .toArray(GeneralName[]::new));
+    Set<GeneralName> names = new LinkedHashSet<>();
+    names.add(new GeneralName(GeneralName.uniformResourceIdentifier, identity.toString()));
+    for (String address : addresses) {
+      int type = isIp(address) ? GeneralName.iPAddress : GeneralName.dNSName;
+      names.add(new GeneralName(type, canonical(address)));
+    }
+    return new GeneralNames(names.toArray(GeneralName[]::new));
   }
 
   private static boolean isIp(String address) {
@@ -160,33 +156,25 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
     try {
       X509v2CRLBuilder builder =
           new JcaX509v2CRLBuilder(certificate.getSubjectX500Principal(), Date.from(now));
-      if (before != null && before.getRevokedCertificates() != null) {
-        before
-            .getRevokedCertificates()
-            .forEach(entry ->
-                builder.addCRLEntry(
-                    entry.getSerialNumber(), entry.getRevocationDate(), CRLReason.unspecified));
+      if (before != null) {
+        builder.addCRL(new JcaX509CRLHolder(before));
       }
       revoked.forEach(certificate ->
           builder.addCRLEntry(
               certificate.getSerialNumber(), Date.from(now), CRLReason.unspecified));
       return new JcaX509CRLConverter().getCRL(builder.build(signer(key)));
-    } catch (GeneralSecurityException e) {
+    } catch (GeneralSecurityException | OperatorCreationException e) {
       throw new IllegalStateException("no list could be made", e);
     }
   }
 
   private static X509Certificate sign(JcaX509v3CertificateBuilder builder, PrivateKey key)
-      throws GeneralSecurityException {
+      throws GeneralSecurityException, OperatorCreationException {
     return new JcaX509CertificateConverter().getCertificate(builder.build(signer(key)));
   }
 
-  private static ContentSigner signer(PrivateKey key) throws GeneralSecurityException {
-    try {
-      return new JcaContentSignerBuilder(SIGNATURE).build(key);
-    } catch (OperatorCreationException e) {
-      throw new GeneralSecurityException(e);
-    }
+  private static ContentSigner signer(PrivateKey key) throws OperatorCreationException {
+    return new JcaContentSignerBuilder(SIGNATURE).build(key);
   }
 
   private static KeyPair keys() {
@@ -199,7 +187,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
     }
   }
 
-  /** Positive, and as long as RFC 5280 allows at most minus some. */
+  /** Positive and of 16 bytes; RFC 5280 allows 20. */
   private static BigInteger serial() {
     return new BigInteger(126, RANDOM).setBit(126);
   }

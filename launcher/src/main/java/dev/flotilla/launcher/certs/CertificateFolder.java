@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
@@ -61,7 +62,29 @@ public final class CertificateFolder {
   }
 
   public boolean hasAuthority() {
-    return Files.exists(folder.resolve(CA + CERTIFICATE));
+    return exists(CA);
+  }
+
+  private boolean exists(String name) {
+    return Files.exists(folder.resolve(name + CERTIFICATE));
+  }
+
+  private X509Certificate certificate(String name) throws IOException {
+    return certificates(folder.resolve(name + CERTIFICATE)).getFirst();
+  }
+
+  private static boolean isExpired(X509Certificate certificate, Instant at) {
+    return certificate.getNotAfter().toInstant().isBefore(at);
+  }
+
+  /** For a cluster of {@code flotilla up}, whose authority is here. Does nothing without TLS. */
+  public static void createLocal(ClusterConfig config, Supplier<List<CertificateNames>> holders)
+      throws IOException {
+    ClusterConfig.Tls tls = config.security().tls();
+    if (tls != null) {
+      new CertificateFolder(tls.directory())
+          .createMissing(config, holders.get(), List.of(), Duration.ofDays(365), Instant.now());
+    }
   }
 
   /**
@@ -83,13 +106,7 @@ public final class CertificateFolder {
     }
     List<String> made = new ArrayList<>();
     for (CertificateNames holder : holders) {
-      Path file = folder.resolve(holder.file() + CERTIFICATE);
-      if (!Files.exists(file)
-          || certificates(file)
-              .getFirst()
-              .getNotAfter()
-              .toInstant()
-              .isBefore(now.plus(EXPIRES_SOON))) {
+      if (!exists(holder.file()) || isExpired(certificate(holder.file()), now.plus(EXPIRES_SOON))) {
         Set<String> all = new LinkedHashSet<>(holder.addresses());
         all.addAll(addresses);
         issue(holder.file(), holder.identity(), all, lifetime, now);
@@ -150,11 +167,10 @@ public final class CertificateFolder {
       Instant now)
       throws IOException {
     CertificateAuthority.Issued made = authority().issue(identity, addresses, lifetime, now);
-    Path present = folder.resolve(name + CERTIFICATE);
-    if (Files.exists(present)) {
+    if (exists(name)) {
       List<X509Certificate> replaced = new ArrayList<>(replaced());
-      replaced.add(certificates(present).getFirst());
-      replaced.removeIf(old -> old.getNotAfter().toInstant().isBefore(now));
+      replaced.add(certificate(name));
+      replaced.removeIf(old -> isExpired(old, now));
       write(REPLACED, replaced, false);
     }
     writeKey(name, made.key());
@@ -183,7 +199,7 @@ public final class CertificateFolder {
 
   /** Adds the holder's certificates, also replaced ones, to the list of revoked ones. */
   public void revoke(String name, Instant now) throws IOException {
-    X509Certificate certificate = certificates(folder.resolve(name + CERTIFICATE)).getFirst();
+    X509Certificate certificate = certificate(name);
     CertificateAuthority authority = authority();
     X500Principal issuer = authority.certificate().getSubjectX500Principal();
     if (!issuer.equals(certificate.getIssuerX500Principal())) {
@@ -214,7 +230,7 @@ public final class CertificateFolder {
    * Whether a replaced certificate of the holder is neither revoked nor of a forgotten authority.
    */
   boolean hasValidPredecessor(String name) throws IOException {
-    X509Certificate present = certificates(folder.resolve(name + CERTIFICATE)).getFirst();
+    X509Certificate present = certificate(name);
     List<X500Principal> trusted =
         authorities().stream().map(X509Certificate::getSubjectX500Principal).toList();
     for (X509Certificate old : replaced()) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Holders of certificates as people name them: {@code n1}, {@code balancer}, {@code admin}, or
@@ -56,20 +57,16 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
       return new CertificateNames(
           name.replace('/', '-'),
           new CertificateIdentity(config.clusterId(), role, holder),
-          role == Role.BALANCER ? balancerAddresses(config.balancer()) : Set.of());
+          role == Role.BALANCER ? balancerAddresses(config) : Set.of());
     } catch (IllegalArgumentException e) {
       throw unknown(config, name);
     }
   }
 
   private static Optional<Role> role(String text) {
-    try {
-      return text.equals(text.toLowerCase(Locale.ROOT))
-          ? Optional.of(Role.valueOf(text.toUpperCase(Locale.ROOT)))
-          : Optional.empty();
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
-    }
+    return Stream.of(Role.values())
+        .filter(role -> role.name().toLowerCase(Locale.ROOT).equals(text))
+        .findFirst();
   }
 
   private static CommandFailure unknown(ClusterConfig config, String name) {
@@ -79,15 +76,11 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
             .formatted(config.nodes().getFirst().name()));
   }
 
-  private static Set<String> balancerAddresses(ClusterConfig.Balancer balancer) {
-    List<Endpoint> endpoints = new ArrayList<>(List.of(balancer.http()));
-    Endpoint etcd = balancer.etcd();
-    if (etcd != null) {
-      endpoints.add(etcd);
-    }
-    balancer.namespaces().forEach(namespace -> endpoints.add(namespace.etcd()));
+  private static Set<String> balancerAddresses(ClusterConfig config) {
+    List<Endpoint> endpoints = new ArrayList<>(List.of(config.balancer().http()));
+    config.etcdPorts().values().forEach(port -> endpoints.add(port.etcd()));
     Set<String> addresses = addresses(endpoints);
-    addresses.addAll(balancer.hostNames());
+    addresses.addAll(config.balancer().hostNames());
     return addresses;
   }
 

@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The token of the user {@code root}. A secured cluster of {@code flotilla up} gets it at its first
@@ -41,38 +40,34 @@ public final class RootToken {
         || Files.exists(tls.directory().resolve(ClusterFile.ROOT_TOKEN))) {
       return Optional.empty();
     }
-    AtomicReference<String> token = new AtomicReference<>("");
-    AtomicReference<String> problem = new AtomicReference<>("");
     try (Credentials operator = Credentials.load(tls.files(ProcessCredentials.ADMIN))) {
       KvClient balancer =
           new KvClient(
               URI.create(config.scheme() + config.balancer().advertise()),
               TIMEOUT,
               operator.sslContext());
-      boolean made =
-          Poller.ofTheClock()
-              .until(
-                  () -> {
-                    try {
-                      KvClient.Reply reply =
-                          balancer.post("/api/access", Map.of("action", "enable"));
-                      token.set(reply.document().path("token").asString(""));
-                      problem.set(reply.detail());
-                    } catch (CommandFailure e) {
-                      problem.set(String.valueOf(e.getMessage()));
-                    }
-                    return !token.get().isEmpty();
-                  },
-                  TIMEOUT,
-                  PAUSE_MILLIS);
-      if (!made) {
+      Attempt last =
+          Poller.SYSTEM.poll(
+              () -> enable(balancer), attempt -> !attempt.token.isEmpty(), TIMEOUT, PAUSE_MILLIS);
+      if (last.token.isEmpty()) {
         return Optional.of(
             "warning: nobody has a token yet, only certificates open this cluster: "
-                + problem.get()
+                + last.problem
                 + ". To make one: flotilla access enable");
       }
+      new CertificateFolder(tls.directory()).write(ClusterFile.ROOT_TOKEN, last.token + "\n", true);
+      return Optional.empty();
     }
-    new CertificateFolder(tls.directory()).write(ClusterFile.ROOT_TOKEN, token + "\n", true);
-    return Optional.empty();
+  }
+
+  private record Attempt(String token, String problem) {}
+
+  private static Attempt enable(KvClient balancer) {
+    try {
+      KvClient.Reply reply = balancer.post("/api/access", Map.of("action", "enable"));
+      return new Attempt(reply.document().path("token").asString(""), reply.detail());
+    } catch (CommandFailure e) {
+      return new Attempt("", e.text());
+    }
   }
 }

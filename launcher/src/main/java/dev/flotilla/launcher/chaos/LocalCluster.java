@@ -1,8 +1,10 @@
 package dev.flotilla.launcher.chaos;
 
 import dev.flotilla.balancer.LocalNodes;
+import dev.flotilla.balancer.LocalNodes.RefusedException;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.data.KvClient;
 import dev.flotilla.launcher.options.TlsOptions;
@@ -27,7 +29,6 @@ public final class LocalCluster implements LocalNodes {
   private static final Duration HTTP_TIMEOUT = Duration.ofSeconds(3);
   private static final long SIGNAL_SECONDS = 5;
   private static final long END_SECONDS = 10;
-  private static final String MAIN = "dev.flotilla.launcher.Main";
 
   private final Path dataDirectory;
 
@@ -45,44 +46,41 @@ public final class LocalCluster implements LocalNodes {
             .filter(known -> known.name().equals(node))
             .findFirst()
             .orElseThrow(() -> new RefusedException("the cluster has no node of this name"));
+    String who = node + " (pid " + entry.pid() + ")";
     return switch (action) {
       case PARTITION -> network(cluster, entry, "partition", " is cut off from the other nodes");
       case HEAL -> network(cluster, entry, "heal", " reaches the other nodes again");
-      case KILL, PAUSE, RESUME, RESTART -> {
-        if (!cluster.processes()) {
-          throw new RefusedException(
-              "all nodes share one process; start the cluster with --processes to do that");
-        }
-        yield action == Action.RESTART ? restart(cluster, entry) : signal(action, entry);
-      }
-    };
-  }
-
-  private String signal(Action action, ClusterFile.NodeEntry node) throws RefusedException {
-    ProcessHandle process =
-        running(node).orElseThrow(() -> new RefusedException(node.name() + " does not run"));
-    return switch (action) {
+      case RESTART -> restart(cluster, entry);
       case KILL -> {
+        ProcessHandle process = process(cluster, entry);
         // On Unix the JDK sends SIGKILL, which also ends a stopped process.
         if (!process.destroyForcibly()) {
-          throw new RefusedException(node.name() + " could not be killed");
+          throw new RefusedException(node + " could not be killed");
         }
-        yield said(node, process, "was killed");
+        yield who + " was killed";
       }
       case PAUSE -> {
-        send("-STOP", process);
-        yield said(node, process, "was paused: it is there and does nothing");
+        send("-STOP", process(cluster, entry));
+        yield who + " was paused: it is there and does nothing";
       }
       case RESUME -> {
-        send("-CONT", process);
-        yield said(node, process, "goes on");
+        send("-CONT", process(cluster, entry));
+        yield who + " goes on";
       }
-      case RESTART, PARTITION, HEAL -> throw new IllegalArgumentException("no signal: " + action);
     };
   }
 
-  private static String said(ClusterFile.NodeEntry node, ProcessHandle process, String what) {
-    return node.name() + " (pid " + process.pid() + ") " + what;
+  private static void requireProcesses(ClusterFile cluster) throws RefusedException {
+    if (!cluster.processes()) {
+      throw new RefusedException(
+          "all nodes share one process; start the cluster with --processes to do that");
+    }
+  }
+
+  private static ProcessHandle process(ClusterFile cluster, ClusterFile.NodeEntry node)
+      throws RefusedException {
+    requireProcesses(cluster);
+    return running(node).orElseThrow(() -> new RefusedException(node.name() + " does not run"));
   }
 
   /** Java has no API for SIGSTOP and SIGCONT. */
@@ -105,6 +103,7 @@ public final class LocalCluster implements LocalNodes {
   }
 
   private String restart(ClusterFile cluster, ClusterFile.NodeEntry node) throws RefusedException {
+    requireProcesses(cluster);
     String script = StartScript.path();
     if (script == null) {
       throw new RefusedException("only the start script knows how to start a node");
@@ -165,7 +164,7 @@ public final class LocalCluster implements LocalNodes {
 
   static boolean isNode(ProcessHandle.Info info, String name) {
     List<String> words = info.arguments().map(Arrays::asList).orElse(List.of());
-    return words.contains(MAIN) && words.contains("node") && words.contains(name);
+    return words.contains(RunningLauncher.MAIN) && words.contains("node") && words.contains(name);
   }
 
   private static String network(

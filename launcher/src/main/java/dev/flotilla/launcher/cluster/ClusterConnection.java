@@ -3,6 +3,7 @@ package dev.flotilla.launcher.cluster;
 import dev.flotilla.client.cluster.ClusterMonitor;
 import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.client.cluster.GrpcClusterAdmin;
+import dev.flotilla.client.cluster.NodeAnswer;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.CommandFailure;
@@ -10,9 +11,14 @@ import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ProcessCredentials;
 import dev.flotilla.launcher.node.RingSlots;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.tls.Credentials;
+import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +59,7 @@ public final class ClusterConnection implements AutoCloseable {
         0,
         slots.slotCount(group.id()),
         group.nodes().stream()
-            .map(id -> new GroupView.Member(id, config.node(id).grpc().advertise().toString()))
+            .map(id -> new GroupView.Member(id, config.node(id).grpcAddress()))
             .toList());
   }
 
@@ -73,22 +79,25 @@ public final class ClusterConnection implements AutoCloseable {
     return monitor.look(groups, config.grpcAddresses().values()).join();
   }
 
+  /** The status of the node at a gRPC address; empty when it does not answer in time. */
+  public Optional<NodeStatus> status(String address) {
+    Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    NodeAnswer answer = admin.status(address, StatusRequest.getDefaultInstance(), deadline).join();
+    return answer instanceof NodeAnswer.Answered(NodeStatus status)
+        ? Optional.of(status)
+        : Optional.empty();
+  }
+
+  public ClusterConfig config() {
+    return config;
+  }
+
   public GrpcClusterAdmin admin() {
     return admin;
   }
 
   public Network network() {
     return network;
-  }
-
-  /** Whether the cluster serves everybody who reaches it. */
-  public boolean isInsecure() {
-    return config.isInsecure();
-  }
-
-  /** The node's name in the cluster file, or {@code n} and its id. */
-  public String nameOf(int node) {
-    return config.nodeName(node);
   }
 
   @Override

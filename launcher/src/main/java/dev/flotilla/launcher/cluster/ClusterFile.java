@@ -1,7 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ProcessCredentials;
 import dev.flotilla.launcher.config.SmallFile;
@@ -123,8 +122,7 @@ public record ClusterFile(
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException | JacksonException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
+      throw CommandFailure.failed(
           file + " cannot be read: " + e.getMessage(),
           "It describes a running cluster and is written anew at each start; delete it if none"
               + " runs.",

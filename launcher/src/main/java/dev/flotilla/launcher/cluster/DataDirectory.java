@@ -2,19 +2,19 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterConfig.Group;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.config.Tuning;
 import dev.flotilla.launcher.node.PrivateDirectory;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.FileTree;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -36,6 +37,15 @@ public final class DataDirectory {
 
   /** The file of {@link DirectoryLock}. */
   static final String LOCK_NAME = "LOCK";
+
+  /** Held while the cluster file is changed, also by others than the directory's launcher. */
+  private static final String CONFIG_LOCK_NAME = CONFIG_NAME + ".lock";
+
+  /** Nodes that join together take that lock in turn, each in a JVM that has just started. */
+  private static final Duration CONFIG_LOCK_TIMEOUT = Duration.ofMinutes(1);
+
+  /** For a launcher that is stopping, or whose children have just died. */
+  public static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
 
   private static final long LOCK_RETRY_MILLIS = 50;
 
@@ -63,8 +73,7 @@ public final class DataDirectory {
         return DirectoryLock.acquire(path);
       } catch (DirectoryInUseException e) {
         if (System.nanoTime() - deadline >= 0) {
-          throw new CommandFailure(
-              ExitCode.FAILED,
+          throw CommandFailure.failed(
               "The data directory %s is in use by another flotilla (pid %s)."
                   .formatted(path, e.holderPid()),
               "Stop that one (Ctrl-C in its terminal), or choose another --data-dir.",
@@ -95,40 +104,34 @@ public final class DataDirectory {
    */
   public ClusterConfig prepare(LocalLayout layout, boolean secure, Overrides overrides)
       throws IOException, InterruptedException {
-    try (ConfigFileLock _ = ConfigFileLock.acquire(path)) {
-      Optional<ClusterConfig> stored = stored();
-      ClusterConfig wanted;
-      if (stored.isPresent()) {
-        ClusterConfig before = stored.get();
-        wanted = layout.config(before.clusterId(), path, before.tuning(), before);
-        requireSameShape(before, wanted);
-      } else {
-        requireEmpty();
-        wanted = layout.config(newClusterId(), path, Tuning.DEFAULT);
-      }
-      if (secure && wanted.security().tls() == null) {
-        ClusterConfig.Security before = wanted.security();
-        wanted =
-            wanted.with(
-                new ClusterConfig.Security(
-                    before.admin(),
-                    before.insecure(),
-                    ClusterConfig.Tls.in(path.resolve(ClusterConfig.Tls.DIRECTORY))));
-      }
-      return write(wanted, overrides);
+    if (!Files.exists(configFile())) {
+      requireEmpty();
     }
+    return update(
+        overrides,
+        stored -> {
+          ClusterConfig wanted =
+              stored.isPresent()
+                  ? layout.config(path, stored.get())
+                  : layout.config(newClusterId(), path);
+          stored.ifPresent(before -> requireSameShape(before, wanted));
+          return secure && wanted.security().tls() == null ? withTls(wanted) : wanted;
+        });
+  }
+
+  private ClusterConfig withTls(ClusterConfig config) {
+    ClusterConfig.Security before = config.security();
+    ClusterConfig.Tls tls = ClusterConfig.Tls.in(path.resolve(ClusterConfig.Tls.DIRECTORY));
+    return config.with(new ClusterConfig.Security(before.admin(), before.insecure(), tls));
   }
 
   /**
    * Records that every group has been bootstrapped. From now on, a node without data has lost it
    * and must not bootstrap its groups again.
    */
-  public void begun() throws IOException, InterruptedException {
-    try (ConfigFileLock _ = ConfigFileLock.acquire(path)) {
-      Optional<ClusterConfig> stored = stored().filter(ClusterConfig::bootstrap);
-      if (stored.isPresent()) {
-        writeConfig(ClusterYaml.write(stored.get().withBootstrap(false)));
-      }
+  public void markBootstrapped() throws IOException, InterruptedException {
+    if (stored().filter(ClusterConfig::bootstrap).isPresent()) {
+      update(Overrides.none(), stored -> stored.orElseThrow().withBootstrap(false));
     }
   }
 
@@ -142,15 +145,35 @@ public final class DataDirectory {
         : Optional.empty();
   }
 
-  /**
-   * Replaces the file and returns the configuration with overrides applied. The caller holds the
-   * {@link ConfigFileLock}.
-   */
-  ClusterConfig write(ClusterConfig config, Overrides overrides) throws IOException {
-    String text = ClusterYaml.write(config);
-    ClusterConfig effective = ClusterYaml.parse(CONFIG_NAME, text, path, overrides);
-    writeConfig(text);
-    return effective;
+  /** Changes the cluster file under its lock. Returns the result with overrides applied. */
+  ClusterConfig update(Overrides overrides, Function<Optional<ClusterConfig>, ClusterConfig> change)
+      throws IOException, InterruptedException {
+    try (FileChannel lock =
+        FileChannel.open(
+            path.resolve(CONFIG_LOCK_NAME), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      if (!Poller.SYSTEM.until(() -> tryLock(lock), CONFIG_LOCK_TIMEOUT, LOCK_RETRY_MILLIS)) {
+        throw CommandFailure.failed(
+            "Another command has been changing " + path + " for too long.",
+            "Look for a flotilla command that hangs.");
+      }
+      String text = ClusterYaml.write(change.apply(stored()));
+      ClusterConfig effective = ClusterYaml.parse(CONFIG_NAME, text, path, overrides);
+      replace(configFile(), text);
+      try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
+        directory.force(true);
+      }
+      return effective;
+    }
+  }
+
+  private static boolean tryLock(FileChannel channel) {
+    try {
+      return channel.tryLock() != null;
+    } catch (OverlappingFileLockException heldInThisProcess) {
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Compares the groups that flags describe. */
@@ -158,8 +181,7 @@ public final class DataDirectory {
     String was = shape(stored);
     String would = shape(wanted);
     if (!was.equals(would)) {
-      throw new CommandFailure(
-          ExitCode.BAD_CONFIGURATION,
+      throw CommandFailure.badConfiguration(
           "%s holds cluster %s with %s, but the flags ask for %s."
               .formatted(path, stored.clusterId(), was, would),
           "Start it as it was (--groups %d --nodes-per-group %d%s), choose another --data-dir, or"
@@ -186,9 +208,7 @@ public final class DataDirectory {
   }
 
   private static String members(ClusterConfig config, Group group) {
-    return group.nodes().stream()
-        .map(id -> config.node(id).name())
-        .collect(Collectors.joining(" "));
+    return group.nodes().stream().map(config::nodeName).collect(Collectors.joining(" "));
   }
 
   /** Refuses a directory that contains files of other programs. */
@@ -196,9 +216,8 @@ public final class DataDirectory {
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
       for (Path entry : entries) {
         String name = String.valueOf(entry.getFileName());
-        if (!List.of(LOCK_NAME, ConfigFileLock.NAME, "logs").contains(name)) {
-          throw new CommandFailure(
-              ExitCode.BAD_CONFIGURATION,
+        if (!List.of(LOCK_NAME, CONFIG_LOCK_NAME, "logs").contains(name)) {
+          throw CommandFailure.badConfiguration(
               path + " is not empty (it holds " + name + ") and has no " + CONFIG_NAME + " in it.",
               "Choose another --data-dir.");
         }
@@ -207,16 +226,7 @@ public final class DataDirectory {
   }
 
   private static String newClusterId() {
-    byte[] random = new byte[4];
-    new SecureRandom().nextBytes(random);
-    return "flotilla-" + HexFormat.of().formatHex(random);
-  }
-
-  private void writeConfig(String text) throws IOException {
-    replace(configFile(), text);
-    try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
-      directory.force(true);
-    }
+    return "flotilla-" + HexFormat.of().toHexDigits(new SecureRandom().nextInt());
   }
 
   /** Writes the file under another name and renames it, so readers never see a partial file. */

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterConfig.Endpoint;
 import dev.flotilla.launcher.config.ClusterConfig.Group;
 import dev.flotilla.launcher.config.ClusterConfig.Node;
+import dev.flotilla.launcher.config.ClusterDocument;
 import dev.flotilla.launcher.config.HostPort;
 import dev.flotilla.launcher.config.Overrides;
 import java.io.IOException;
@@ -26,7 +26,6 @@ import java.util.regex.Pattern;
  */
 public record JoiningNode(
     String name, List<String> groups, Optional<HostPort> grpc, Optional<HostPort> http) {
-  private static final int MAX_ID = 65_535;
   private static final int MAX_PORTS_TRIED = 1_000;
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}?(\\d{1,5})");
 
@@ -38,12 +37,12 @@ public record JoiningNode(
    */
   public ClusterConfig enter(DataDirectory directory, Overrides overrides)
       throws IOException, InterruptedException {
-    try (ConfigFileLock _ = ConfigFileLock.acquire(directory.path())) {
-      ClusterConfig stored = directory.stored().orElseThrow();
-      Node before = stored.node(name).orElse(null);
-      Node after = joined(stored, before == null ? created(stored) : before);
-      return directory.write(stored.with(after), overrides);
-    }
+    return directory.update(
+        overrides,
+        stored -> {
+          ClusterConfig config = stored.orElseThrow();
+          return config.with(joined(config, config.node(name).orElseGet(() -> created(config))));
+        });
   }
 
   /** Adds the groups to the node in memory only, for a cluster file that the user maintains. */
@@ -52,8 +51,7 @@ public record JoiningNode(
         config
             .node(name)
             .orElseThrow(() ->
-                new CommandFailure(
-                    ExitCode.BAD_CONFIGURATION,
+                CommandFailure.badConfiguration(
                     "The cluster file has no node " + name + ".",
                     "Add it under nodes, with its addresses and join: ["
                         + String.join(", ", groups)
@@ -79,26 +77,27 @@ public record JoiningNode(
   private Node created(ClusterConfig config) {
     Matcher matcher = NAME.matcher(name);
     int id = matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
-    if (id < 1 || id > MAX_ID) {
+    if (id < 1 || id > ClusterDocument.MAX_ID) {
       throw CommandFailure.usage(
           ("A node's name is letters, digits, dots and dashes and ends with its number, from 1 to"
                   + " %d; found %s.")
-              .formatted(MAX_ID, name),
+              .formatted(ClusterDocument.MAX_ID, name),
           "As in n" + nextId(config) + ".");
     }
-    config
-        .known(id)
-        .ifPresent(node -> {
-          throw CommandFailure.usage(
-              node.name() + " has the number " + id + " already.",
-              "The next free one is n" + nextId(config) + ".");
-        });
-    Ports ports = new Ports(config, id);
+    if (config.known(id).isPresent()) {
+      throw CommandFailure.usage(
+          config.nodeName(id) + " has the number " + id + " already.",
+          "The next free one is n" + nextId(config) + ".");
+    }
+    Set<Integer> taken = new HashSet<>();
+    Preflight.addresses(config).values().forEach(address -> taken.add(address.port()));
+    Node first = config.nodes().getFirst();
+    int offset = id - first.id();
     return new Node(
         id,
         name,
-        Endpoint.of(grpc.orElseGet(ports::grpc)),
-        Endpoint.of(http.orElseGet(ports::http)),
+        Endpoint.of(grpc.orElseGet(() -> takePort(first.grpc().listen(), offset, taken))),
+        Endpoint.of(http.orElseGet(() -> takePort(first.http().listen(), offset, taken))),
         config.directory().resolve(name));
   }
 
@@ -106,45 +105,18 @@ public record JoiningNode(
     return config.nodes().getLast().id() + 1;
   }
 
-  /** Free ports for a node of a local cluster, beginning with those that its id implies. */
-  private static final class Ports {
-    private final Set<Integer> taken = new HashSet<>();
-    private final Node first;
-    private final int offset;
-
-    Ports(ClusterConfig config, int id) {
-      first = config.nodes().getFirst();
-      offset = id - first.id();
-      taken.add(config.balancer().listen().port());
-      for (Node node : config.nodes()) {
-        taken.add(node.grpc().listen().port());
-        taken.add(node.http().listen().port());
+  /** The first free port from the one that the node's id implies. */
+  private static HostPort takePort(HostPort base, int offset, Set<Integer> taken) {
+    int first = base.port() + offset;
+    for (int port = first; port > 0 && port <= 65_535 && port < first + MAX_PORTS_TRIED; port++) {
+      HostPort candidate = new HostPort(base.host(), port);
+      if (!taken.contains(port) && Preflight.canBind(candidate)) {
+        taken.add(port);
+        return candidate;
       }
     }
-
-    HostPort grpc() {
-      return free(first.grpc().listen());
-    }
-
-    HostPort http() {
-      return free(first.http().listen());
-    }
-
-    private HostPort free(HostPort base) {
-      for (int i = 0; i < MAX_PORTS_TRIED; i++) {
-        int port = base.port() + offset + i;
-        if (port <= 0 || port > 65_535) {
-          break;
-        }
-        HostPort candidate = new HostPort(base.host(), port);
-        if (!taken.contains(port) && Preflight.canBind(candidate)) {
-          taken.add(port);
-          return candidate;
-        }
-      }
-      throw CommandFailure.failed(
-          "Found no free port after " + base + ".",
-          "Name addresses with --grpc HOST:PORT and --http HOST:PORT.");
-    }
+    throw CommandFailure.failed(
+        "Found no free port after " + base + ".",
+        "Name addresses with --grpc HOST:PORT and --http HOST:PORT.");
   }
 }

@@ -10,11 +10,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,81 +54,55 @@ public final class JvmCluster implements RunningCluster {
         NodeResources.create(
             config.nodes().size(), replicas(config), config.nodes().getFirst().directory());
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();
-    List<CompletableFuture<Void>> starts = new ArrayList<>();
-    CompletableFuture<BalancerInstance> balancer;
+    List<Future<?>> starts = new ArrayList<>();
+    Future<BalancerInstance> balancer;
     // Platform threads, because RocksDB's native calls would pin virtual ones.
     try (ExecutorService starters =
         Executors.newFixedThreadPool(
             Runtime.getRuntime().availableProcessors() + 1,
             Thread.ofPlatform().daemon().name("start-", 0).factory())) {
-      balancer =
-          CompletableFuture.supplyAsync(() -> startBalancer(config, operator, shared), starters);
+      balancer = starters.submit(() -> BalancerInstance.start(config, operator, shared.network()));
       for (ClusterConfig.Node node : config.nodes()) {
         starts.add(
-            CompletableFuture.runAsync(
-                () -> nodes.put(node.name(), startNode(config, node, shared, chaos, fatal)),
-                starters));
+            starters.submit(() -> {
+              NodeInstance started = new NodeInstance(config, node, shared, chaos, fatal);
+              nodes.put(node.name(), started);
+              return started;
+            }));
       }
     }
     try {
-      for (CompletableFuture<Void> start : starts) {
-        start.join();
+      for (Future<?> start : starts) {
+        result(start);
       }
-      return new JvmCluster(config, shared, nodes, balancer.join());
-    } catch (CompletionException e) {
+      return new JvmCluster(config, shared, nodes, result(balancer));
+    } catch (IOException | RuntimeException | Error e) {
       nodes.values().forEach(node -> end(node, 0));
-      if (!balancer.isCompletedExceptionally()) {
-        balancer.join().close();
+      if (balancer.state() == Future.State.SUCCESS) {
+        balancer.resultNow().close();
       }
       shared.close();
-      throw cause(e);
+      throw e;
     }
   }
 
-  private static NodeInstance startNode(
-      ClusterConfig config,
-      ClusterConfig.Node node,
-      NodeResources shared,
-      boolean chaos,
-      FatalHandler fatal) {
-    try {
-      return NodeInstance.start(config, node, shared, chaos, fatal);
-    } catch (IOException e) {
-      throw new CompletionException(e);
+  /** The result of a finished start, or what it threw. */
+  private static <T> T result(Future<T> start) throws IOException {
+    if (start.state() == Future.State.SUCCESS) {
+      return start.resultNow();
     }
-  }
-
-  private static BalancerInstance startBalancer(
-      ClusterConfig config, BalancerInstance.Operator operator, NodeResources shared) {
-    try {
-      return BalancerInstance.start(config, operator, shared.network());
-    } catch (IOException e) {
-      throw new CompletionException(e);
-    }
-  }
-
-  private static IOException cause(CompletionException failure) {
-    return switch (failure.getCause()) {
-      case IOException io -> io;
+    switch (start.exceptionNow()) {
+      case IOException io -> throw io;
       case RuntimeException runtime -> throw runtime;
       case Error error -> throw error;
-      case null, default -> new IOException(failure);
-    };
+      case Throwable other -> throw new IOException(other);
+    }
   }
 
   @Override
-  public List<String> nodeArguments() {
-    return List.of();
-  }
-
-  @Override
-  public long pidOf(int node) {
-    return config.known(node).isPresent() ? ProcessHandle.current().pid() : 0;
-  }
-
-  @Override
-  public long balancerPid() {
-    return ProcessHandle.current().pid();
+  public long pidOf(String name) {
+    boolean isHere = name.equals(BALANCER) || config.node(name).isPresent();
+    return isHere ? ProcessHandle.current().pid() : 0;
   }
 
   @Override

@@ -3,9 +3,13 @@ package dev.flotilla.launcher.cluster;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Polls a condition for a limited time. */
 public final class Poller {
+  public static final Poller SYSTEM = new Poller(System::nanoTime, Thread::sleep);
+
   private final LongSupplier nanoTime;
   private final Sleeper sleeper;
 
@@ -20,24 +24,25 @@ public final class Poller {
     this.sleeper = sleeper;
   }
 
-  public static Poller ofTheClock() {
-    return new Poller(System::nanoTime, Thread::sleep);
-  }
-
   /**
    * @param everyMillis the pause between two polls
    * @return whether the condition became true in time
    */
   public boolean until(BooleanSupplier done, Duration atMost, long everyMillis)
       throws InterruptedException {
-    long began = nanoTime.getAsLong();
-    while (!done.getAsBoolean()) {
-      if (nanoTime.getAsLong() - began >= atMost.toNanos()) {
-        return false;
-      }
+    return poll(done::getAsBoolean, Boolean::booleanValue, atMost, everyMillis);
+  }
+
+  /** Returns the first value that is accepted, or the last one when the time is over. */
+  public <T> T poll(Supplier<T> read, Predicate<T> accept, Duration atMost, long everyMillis)
+      throws InterruptedException {
+    long began = nanoTime();
+    T value = read.get();
+    while (!accept.test(value) && nanoTime() - began < atMost.toNanos()) {
       sleeper.sleep(everyMillis);
+      value = read.get();
     }
-    return true;
+    return value;
   }
 
   public long nanoTime() {

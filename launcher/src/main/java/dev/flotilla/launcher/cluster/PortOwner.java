@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.cluster;
 
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,10 +32,7 @@ final class PortOwner {
   }
 
   static Optional<Owner> of(int port) {
-    return of(port, Path.of("/proc"));
-  }
-
-  static Optional<Owner> of(int port, Path proc) {
+    Path proc = Path.of("/proc");
     Set<String> sockets = new HashSet<>();
     for (String table : List.of("net/tcp", "net/tcp6")) {
       sockets.addAll(listeningSockets(proc.resolve(table), port));
@@ -56,23 +54,18 @@ final class PortOwner {
   }
 
   /** The port's listening sockets, named as in descriptors: {@code socket:[inode]}. */
-  private static Set<String> listeningSockets(Path table, int port) {
+  private static List<String> listeningSockets(Path table, int port) {
     String suffix = String.format(Locale.ROOT, ":%04X", port);
-    Set<String> sockets = new HashSet<>();
-    List<String> lines;
     try {
-      lines = Files.readAllLines(table);
-    } catch (IOException e) {
-      return sockets;
-    }
-    for (String line : lines) {
       // sl local_address rem_address st tx:rx tr:tm->when retrnsmt uid timeout inode
-      String[] fields = line.strip().split("\\s+");
-      if (fields.length > 9 && fields[1].endsWith(suffix) && fields[3].equals(LISTEN)) {
-        sockets.add("socket:[" + fields[9] + "]");
-      }
+      return Files.readAllLines(table).stream()
+          .map(line -> line.strip().split("\\s+"))
+          .filter(row -> row.length > 9 && row[1].endsWith(suffix) && row[3].equals(LISTEN))
+          .map(row -> "socket:[" + row[9] + "]")
+          .toList();
+    } catch (IOException e) {
+      return List.of();
     }
-    return sockets;
   }
 
   private static boolean holdsAny(Path process, Set<String> sockets) {
@@ -82,7 +75,7 @@ final class PortOwner {
           return true;
         }
       }
-    } catch (IOException | java.nio.file.DirectoryIteratorException e) {
+    } catch (IOException | DirectoryIteratorException e) {
       return false; // another user's process, or one that just ended
     }
     return false;

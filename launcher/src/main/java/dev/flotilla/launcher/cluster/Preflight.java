@@ -1,7 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterConfig.Node;
 import dev.flotilla.launcher.config.HostPort;
@@ -24,7 +23,7 @@ public final class Preflight {
   private Preflight() {}
 
   /** The addresses of all processes but for etcd's clients, by use. */
-  private static Map<String, HostPort> addresses(ClusterConfig config) {
+  static Map<String, HostPort> addresses(ClusterConfig config) {
     Map<String, HostPort> all = new LinkedHashMap<>();
     all.put("balancer http", config.balancer().listen());
     for (Node node : config.nodes()) {
@@ -35,10 +34,10 @@ public final class Preflight {
   }
 
   /** Checks the addresses of all processes. */
-  public static void isProtected(ClusterConfig config) {
+  public static void requireProtected(ClusterConfig config) {
     Map<String, HostPort> all = addresses(config);
     config.etcdPorts().forEach((key, port) -> all.put(key, port.etcd().listen()));
-    isProtected(config, all);
+    requireProtected(config, all);
   }
 
   /**
@@ -47,14 +46,13 @@ public final class Preflight {
    * @param wanted addresses by use
    * @throws CommandFailure naming an address that other machines reach, when there is no TLS
    */
-  public static void isProtected(ClusterConfig config, Map<String, HostPort> wanted) {
+  public static void requireProtected(ClusterConfig config, Map<String, HostPort> wanted) {
     if (config.security().tls() != null || config.security().insecure()) {
       return;
     }
     wanted.forEach((use, address) -> {
       if (!address.isLoopback()) {
-        throw new CommandFailure(
-            ExitCode.BAD_CONFIGURATION,
+        throw CommandFailure.badConfiguration(
             "%s (%s) would serve everybody who reaches it, in plain text.".formatted(address, use),
             "Make certificates with flotilla cert create --cluster FILE, which says how to use them."
                 + " In a network of trusted machines only: --insecure");
@@ -65,8 +63,8 @@ public final class Preflight {
   /**
    * @throws CommandFailure naming every port in use and the process that holds it
    */
-  public static void portsAreFree(ClusterConfig config) {
-    portsAreFree(
+  public static void requireFreePorts(ClusterConfig config) {
+    requireFreePorts(
         addresses(config),
         "Stop that program, or choose other ports with --base-port (now "
             + config.balancer().listen().port()
@@ -74,18 +72,16 @@ public final class Preflight {
   }
 
   /** Checks the addresses of one node or balancer. */
-  public static void portsAreFree(Map<String, HostPort> wanted, String advice) {
+  public static void requireFreePorts(Map<String, HostPort> wanted, String advice) {
     List<String> conflicts = new ArrayList<>();
     wanted.forEach((use, address) -> {
       if (new InetSocketAddress(address.host(), 0).isUnresolved()) {
-        throw new CommandFailure(
-            ExitCode.BAD_CONFIGURATION,
+        throw CommandFailure.badConfiguration(
             "%s: unknown host %s (%s).".formatted(address, address.host(), use),
             "Look for a typing error, and for the name in /etc/hosts or DNS.");
       }
-      if (!isHere(address)) {
-        throw new CommandFailure(
-            ExitCode.BAD_CONFIGURATION,
+      if (!canBind(address.host(), 0)) {
+        throw CommandFailure.badConfiguration(
             "%s is not an address of this machine (%s).".formatted(address, use),
             "Name one that is, or 0.0.0.0 under listen and this one under advertise.");
       }
@@ -110,20 +106,15 @@ public final class Preflight {
             PortOwner.of(address.port()).map(found -> "held by " + found).orElse("already in use"));
   }
 
-  private static boolean isHere(HostPort address) {
-    try (ServerSocket socket = new ServerSocket()) {
-      socket.bind(new InetSocketAddress(address.host(), 0));
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
+  static boolean canBind(HostPort address) {
+    return canBind(address.host(), address.port());
   }
 
-  static boolean canBind(HostPort address) {
+  private static boolean canBind(String host, int port) {
     try (ServerSocket socket = new ServerSocket()) {
       // As the servers do: a port whose old connections are in TIME_WAIT is free.
       socket.setReuseAddress(true);
-      socket.bind(new InetSocketAddress(address.host(), address.port()));
+      socket.bind(new InetSocketAddress(host, port));
       return true;
     } catch (IOException e) {
       return false;
@@ -133,7 +124,7 @@ public final class Preflight {
   /**
    * @throws CommandFailure when the directory cannot be written or the disk is nearly full
    */
-  public static void diskHasRoom(Path directory) throws IOException {
+  public static void requireDiskSpace(Path directory) throws IOException {
     if (!Files.isWritable(directory)) {
       throw CommandFailure.failed(
           "The data directory " + directory + " cannot be written.",

@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 
 /**
  * Runs every node and the balancer as a child process. A child that ends unexpectedly is reported,
@@ -18,25 +20,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>Children end when this process ends, however it ends: they read from a pipe whose other end
  * only this process holds. See {@link dev.flotilla.launcher.node.StopSignals}.
  */
-public final class ProcessCluster implements RunningCluster, AutoCloseable {
-
-  /** Called on any thread. */
-  public interface Listener {
-    /**
-     * A child ended unexpectedly.
-     *
-     * @param exitCode -1 when unknown
-     * @param command starts the child again
-     */
-    void childEnded(String name, long pid, int exitCode, Path log, String command);
-  }
+public final class ProcessCluster implements RunningCluster {
 
   private final ClusterConfig config;
   private final Path configFile;
   private final List<String> extraArguments;
   private final List<String> balancerArguments;
   private final Path script;
-  private final Listener listener;
   private final Map<String, Process> children = new ConcurrentHashMap<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
 
@@ -51,14 +41,12 @@ public final class ProcessCluster implements RunningCluster, AutoCloseable {
       Path configFile,
       List<String> extraArguments,
       List<String> balancerArguments,
-      Path script,
-      Listener listener) {
+      Path script) {
     this.config = config;
     this.configFile = configFile;
     this.extraArguments = List.copyOf(extraArguments);
     this.balancerArguments = List.copyOf(balancerArguments);
     this.script = script;
-    this.listener = listener;
   }
 
   /** Starts every child. When one cannot be started, kills the others. */
@@ -77,55 +65,49 @@ public final class ProcessCluster implements RunningCluster, AutoCloseable {
   }
 
   private void spawn(String name) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(script.toString());
-    command.addAll(arguments(name));
+    List<String> command = command(name);
     command.add("--supervised");
     ProcessBuilder builder = StartScript.process(command);
     builder.environment().put("FLOTILLA_SUPERVISED", "1");
     builder.redirectOutput(config.logDirectory().resolve(name + ".out").toFile());
-    Process child = builder.start();
-    children.put(name, child);
-    child.onExit().thenAccept(ended -> onExit(name, ended));
+    children.put(name, builder.start());
   }
 
-  private List<String> arguments(String name) {
-    List<String> arguments = new ArrayList<>();
+  /** The command that starts a child. */
+  List<String> command(String name) {
+    List<String> command = new ArrayList<>(List.of(script.toString()));
     if (name.equals(BALANCER)) {
-      arguments.addAll(List.of("balancer", "--cluster", configFile.toString()));
-      arguments.addAll(extraArguments);
-      arguments.addAll(balancerArguments);
+      command.addAll(List.of("balancer", "--cluster", configFile.toString()));
+      command.addAll(extraArguments);
+      command.addAll(balancerArguments);
     } else {
-      arguments.addAll(List.of("node", "--cluster", configFile.toString(), "--name", name));
-      arguments.addAll(extraArguments);
+      command.addAll(List.of("node", "--cluster", configFile.toString(), "--name", name));
+      command.addAll(extraArguments);
     }
-    return arguments;
+    return command;
   }
 
-  private void onExit(String name, Process child) {
-    if (!stopping.get()) {
-      String command = script + " " + String.join(" ", arguments(name));
-      Path log = config.logDirectory().resolve(name + ".log");
-      listener.childEnded(name, child.pid(), child.exitValue(), log, command);
+  /** Reports, on any thread, each child that ends unexpectedly or has ended already. */
+  void onExit(BiConsumer<String, Process> listener) {
+    for (Map.Entry<String, Process> child : children.entrySet()) {
+      Process process = child.getValue();
+      // One that has ended is reported before this returns: the start fails right afterwards.
+      CompletableFuture<Process> exit =
+          process.isAlive() ? process.onExit() : CompletableFuture.completedFuture(process);
+      exit.thenAccept(ended -> {
+        if (!stopping.get()) {
+          listener.accept(child.getKey(), ended);
+        }
+      });
     }
   }
 
-  @Override
-  public List<String> nodeArguments() {
+  List<String> nodeArguments() {
     return extraArguments;
   }
 
   @Override
-  public long pidOf(int node) {
-    return config.known(node).map(known -> pid(known.name())).orElse(0L);
-  }
-
-  @Override
-  public long balancerPid() {
-    return pid(BALANCER);
-  }
-
-  private long pid(String name) {
+  public long pidOf(String name) {
     Process child = children.get(name);
     return child != null && child.isAlive() ? child.pid() : 0;
   }
@@ -156,10 +138,5 @@ public final class ProcessCluster implements RunningCluster, AutoCloseable {
       Thread.currentThread().interrupt();
       return false;
     }
-  }
-
-  @Override
-  public void close() {
-    stop(Duration.ZERO);
   }
 }

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * @param missing the groups, or the balancer, that are not ready
  */
 public record Readiness(ClusterView view, List<String> missing) {
-  private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
   private static final long PAUSE_MILLIS = 50;
 
   public boolean serves() {
@@ -46,7 +46,7 @@ public record Readiness(ClusterView view, List<String> missing) {
       ClusterConfig config, Duration timeout, BooleanSupplier pointless, Consumer<String> progress)
       throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
-    try (ClusterConnection cluster = new ClusterConnection(config, LOOK_TIMEOUT, false)) {
+    try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
       while (true) {
         Readiness found = of(config, cluster.look());
         if (found.serves() || pointless.getAsBoolean() || System.nanoTime() - deadline >= 0) {

@@ -15,7 +15,7 @@ import java.util.Optional;
  * alone is no proof, because it survives a crash and process ids are reused.
  */
 public final class RunningLauncher {
-  private static final String MAIN = "dev.flotilla.launcher.Main";
+  public static final String MAIN = "dev.flotilla.launcher.Main";
 
   private final Path directory;
   private final ClusterFile file;
@@ -36,15 +36,9 @@ public final class RunningLauncher {
   }
 
   /**
+   * @param locks {@link #lockHolder}; tests cannot make another process hold a lock
    * @return empty when nothing runs from the directory
    * @throws CommandFailure when the lock's holder cannot be verified to be the cluster
-   */
-  public static Optional<RunningLauncher> find(Path directory) throws IOException {
-    return find(directory, RunningLauncher::lockHolder);
-  }
-
-  /**
-   * @param locks replaced by tests, which cannot make another process hold a lock
    */
   public static Optional<RunningLauncher> find(Path directory, Locks locks) throws IOException {
     Optional<String> holder = locks.holderOf(directory);

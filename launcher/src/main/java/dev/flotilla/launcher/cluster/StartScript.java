@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** The start script, which sets the JVM options of every process. */
 public final class StartScript {
@@ -58,6 +59,30 @@ public final class StartScript {
         .redirectInput(new File("/dev/null"))
         .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
         .start();
+  }
+
+  /**
+   * Lets the script create the JVM's start cache, which shortens later starts, while the first
+   * cluster already runs. Returns immediately. Does nothing unless the script found no cache.
+   */
+  public static void makeStartCache() {
+    String script = path();
+    String missing = System.getProperty("flotilla.rehearse");
+    if (script == null || missing == null) {
+      return;
+    }
+    try {
+      Process making =
+          new ProcessBuilder(List.of(script, "rehearse", missing))
+              .redirectInput(new File("/dev/null"))
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      Runtime.getRuntime().addShutdownHook(new Thread(making::destroy, "end-start-cache"));
+    } catch (IOException e) {
+      LoggerFactory.getLogger(StartScript.class)
+          .warn("event=no-start-cache cause=\"{}\"", e.toString());
+    }
   }
 
   static List<String> detached(List<String> command, Predicate<String> isThere) {

@@ -36,10 +36,7 @@ final class StopOrder {
     for (ClusterConfig.Group group : config.groups()) {
       List<String> names =
           new ArrayList<>(
-              group.nodes().stream()
-                  .filter(placed::add)
-                  .map(id -> config.node(id).name())
-                  .toList());
+              group.nodes().stream().filter(placed::add).map(config::nodeName).toList());
       Collections.rotate(names, -sequences.size());
       sequences.add(names);
     }

@@ -56,11 +56,8 @@ public final class CompletionCommand implements Callable<Integer> {
     CommandSpec root = spec.root();
     String script = AutoComplete.bash(root.name(), root.commandLine());
     String text = shell == Shell.zsh ? ZSH_HEAD + script : script;
-    if (output.json()) {
-      terminal.line(Json.text(Json.object("shell", shell.name(), "script", text)));
-    } else {
-      terminal.line(text.stripTrailing());
-    }
+    output.print(
+        terminal, Json.object("shell", shell.name(), "script", text), text.stripTrailing());
     return ExitCode.DONE;
   }
 }

@@ -10,8 +10,7 @@ import picocli.CommandLine.Command;
     name = "flotilla",
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "A sharded, linearizable key-value database: many small Raft groups, one consistent-hash"
-          + " ring,",
+      "A sharded, linearizable key-value database: many small Raft groups, one consistent-hash ring,",
       "and a balancer in front."
     },
     commandListHeading = "%nCommands:%n",
@@ -24,8 +23,7 @@ import picocli.CommandLine.Command;
       "  flotilla demo                     a guided tour: a leader dies, nothing is lost",
       "  flotilla members --help           more nodes, fewer nodes, other nodes",
       "",
-      "Each command explains itself with --help. Exit codes: 0 done, 1 failed, 2 usage, 3 not"
-          + " found,",
+      "Each command explains itself with --help. Exit codes: 0 done, 1 failed, 2 usage, 3 not found,",
       "4 compare failed, 5 no quorum, 70 storage failure, 78 bad configuration, 130 second Ctrl-C."
     })
 public final class RootCommand implements KeyCommands, ClusterCommands {

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The schema of an access file; {@code docs/access.md} describes the keys. */
-record AccessDocument(List<UserEntry> users, @Nullable List<RoleEntry> roles) {
+record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   private static final Pattern TOKEN = Pattern.compile("sha256:([0-9a-f]{64})");
   private static final String ROOT = "root";
 
@@ -40,7 +40,7 @@ record AccessDocument(List<UserEntry> users, @Nullable List<RoleEntry> roles) {
    */
   record UserEntry(
       String name,
-      @Nullable List<String> roles,
+      @Setting List<String> roles,
       List<String> tokens,
       @Setting(value = "0", min = "0", max = "1000000") int operationsPerSecond) {}
 
@@ -50,13 +50,13 @@ record AccessDocument(List<UserEntry> users, @Nullable List<RoleEntry> roles) {
   record RoleEntry(
       String name,
       @Nullable RoleLevel level,
-      @Nullable List<String> read,
-      @Nullable List<String> write) {}
+      @Setting List<String> read,
+      @Setting List<String> write) {}
 
   AccessTable toTable(KeyPlaces places) {
     AccessTable.Builder table = AccessTable.newBuilder().setEnabled(true);
     Set<String> roleNames = new HashSet<>(Set.of(ROOT));
-    for (RoleEntry role : roles == null ? List.<RoleEntry>of() : roles) {
+    for (RoleEntry role : roles) {
       if (!roleNames.add(role.name)) {
         throw places.error("roles." + role.name, "given twice, or the built-in role");
       }
@@ -78,12 +78,8 @@ record AccessDocument(List<UserEntry> users, @Nullable List<RoleEntry> roles) {
     if (entry.level != null) {
       role.setLevel(entry.level.level);
     }
-    for (String prefix : entry.read == null ? List.<String>of() : entry.read) {
-      role.addGrants(grant(prefix).setRead(true));
-    }
-    for (String prefix : entry.write == null ? List.<String>of() : entry.write) {
-      role.addGrants(grant(prefix).setWrite(true));
-    }
+    entry.read.forEach(prefix -> role.addGrants(grant(prefix).setRead(true)));
+    entry.write.forEach(prefix -> role.addGrants(grant(prefix).setWrite(true)));
     return role.build();
   }
 
@@ -97,7 +93,7 @@ record AccessDocument(List<UserEntry> users, @Nullable List<RoleEntry> roles) {
   private static User user(UserEntry entry, Set<String> roleNames, String path, KeyPlaces places) {
     User.Builder user =
         User.newBuilder().setName(entry.name).setOperationsPerSecond(entry.operationsPerSecond);
-    for (String role : entry.roles == null ? List.<String>of() : entry.roles) {
+    for (String role : entry.roles) {
       if (!roleNames.contains(role)) {
         throw places.error(
             path + ".roles", "there is no role " + role + DidYouMean.hint(role, roleNames));

@@ -7,7 +7,6 @@ import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.tls.CertificateFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,6 +164,10 @@ public record ClusterConfig(
     public boolean isMeta() {
       return GroupView.isMeta(name, kind);
     }
+
+    public static String names(List<Group> groups, String separator) {
+      return groups.stream().map(Group::name).collect(Collectors.joining(separator));
+    }
   }
 
   /**
@@ -181,6 +185,11 @@ public record ClusterConfig(
 
     public Node {
       joins = joins.stream().sorted().distinct().toList();
+    }
+
+    /** What others dial, as {@code host:port}. */
+    public String grpcAddress() {
+      return grpc.advertise().toString();
     }
 
     public Node joining(List<Integer> groups) {
@@ -261,8 +270,7 @@ public record ClusterConfig(
     List<String> names = groups.stream().map(Group::name).toList();
     return group(name)
         .orElseThrow(() ->
-            new CommandFailure(
-                ExitCode.NOT_FOUND,
+            CommandFailure.notFound(
                 "There is no group " + name + DidYouMean.hint(name, names) + ".",
                 "The cluster has " + String.join(", ", names) + "."));
   }
@@ -302,7 +310,7 @@ public record ClusterConfig(
   /** Advertised gRPC addresses by node id. */
   public Map<Integer, String> grpcAddresses() {
     Map<Integer, String> addresses = new TreeMap<>();
-    nodes.forEach(node -> addresses.put(node.id(), node.grpc().advertise().toString()));
+    nodes.forEach(node -> addresses.put(node.id(), node.grpcAddress()));
     return addresses;
   }
 

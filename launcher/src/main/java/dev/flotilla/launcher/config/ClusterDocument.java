@@ -76,26 +76,26 @@ public record ClusterDocument(
       Endpoint grpc,
       @Nullable Endpoint http,
       @Nullable String directory,
-      @Nullable List<String> join) {}
+      @Setting List<String> join) {}
 
   public record Balancer(
       @Setting("127.0.0.1:8080") Endpoint http,
       @Nullable Endpoint etcd,
-      @Nullable List<Namespace> namespaces,
-      @Nullable List<String> hostNames,
-      @Nullable List<String> proxies,
+      @Setting List<Namespace> namespaces,
+      @Setting List<String> hostNames,
+      @Setting List<String> proxies,
       @Nullable String access,
       @Nullable JwtSection jwt,
       AuditTrail.@Nullable Operations audit,
       @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean auditRequired) {
 
-    static Balancer of(ClusterConfig.Balancer config) {
+    public static Balancer of(ClusterConfig.Balancer config) {
       return new Balancer(
           config.http(),
           config.etcd(),
-          config.namespaces().isEmpty() ? null : config.namespaces(),
-          config.hostNames().isEmpty() ? null : config.hostNames(),
-          config.proxies().isEmpty() ? null : config.proxies(),
+          config.namespaces(),
+          config.hostNames(),
+          config.proxies(),
           config.access() == null ? null : config.access().toString(),
           config.jwt() == null ? null : JwtSection.of(config.jwt()),
           config.audit().operations() == AuditTrail.Operations.NONE
@@ -108,11 +108,9 @@ public record ClusterDocument(
       return new ClusterConfig.Balancer(
           reachable(http, "balancer.http", places),
           etcd,
-          namespaces == null ? List.of() : namespaces,
-          hostNames == null
-              ? List.of()
-              : hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList(),
-          proxies == null ? List.of() : proxies,
+          namespaces,
+          hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList(),
+          proxies,
           access == null ? null : base.resolve(access).normalize(),
           jwt == null ? null : jwt.toOptions(base, places),
           new AuditTrail.Options(
@@ -134,9 +132,7 @@ public record ClusterDocument(
                     node.grpc(),
                     node.http(),
                     relative(config.directory(), node.directory()),
-                    node.joins().isEmpty()
-                        ? null
-                        : node.joins().stream().map(config::groupName).toList()))
+                    node.joins().stream().map(config::groupName).toList()))
             .toList(),
         Balancer.of(config.balancer()),
         config.security().admin(),
@@ -192,8 +188,7 @@ public record ClusterDocument(
     for (NodeEntry node : nodes) {
       String path = "nodes." + node.name;
       int id = nodeIds.getOrDefault(node.name, 0);
-      List<String> join = node.join == null ? List.of() : node.join;
-      List<Integer> joins = ids(join, groupIds, "group", path + ".join", places);
+      List<Integer> joins = ids(node.join, groupIds, "group", path + ".join", places);
       for (Group group : allGroups) {
         if (joins.contains(group.id()) && group.nodes().contains(id)) {
           throw places.error(
@@ -267,6 +262,12 @@ public record ClusterDocument(
     return new Group(LocalLayout.META_ID, GroupView.META, GroupKind.MVCC, 0, first.nodes());
   }
 
+  /** The number at the end of a name; 0 = none. */
+  public static int idOf(String name) {
+    Matcher number = TRAILING_NUMBER.matcher(name);
+    return number.find() ? Integer.parseInt(number.group()) : 0;
+  }
+
   private static void checkName(String name, String path, KeyPlaces places) {
     if (!NAME.matcher(name).matches()) {
       throw places.error(
@@ -286,8 +287,7 @@ public record ClusterDocument(
       KeyPlaces places) {
     String path = list + "." + name;
     checkName(name, path + ".name", places);
-    Matcher number = TRAILING_NUMBER.matcher(name);
-    int id = given != null ? given : number.find() ? Integer.parseInt(number.group()) : 0;
+    int id = given != null ? given : idOf(name);
     if (id < 1 || id > MAX_ID) {
       throw places.error(
           path + ".id",

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.Function;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationContext;
@@ -39,7 +40,7 @@ public final class ClusterYaml {
           .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
           .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
           .changeDefaultPropertyInclusion(
-              included -> included.withValueInclusion(JsonInclude.Include.NON_NULL))
+              included -> included.withValueInclusion(JsonInclude.Include.NON_EMPTY))
           .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER, YAMLWriteFeature.SPLIT_LINES)
           .enable(YAMLWriteFeature.MINIMIZE_QUOTES)
           .addModule(units())
@@ -132,9 +133,9 @@ public final class ClusterYaml {
   }
 
   private static final class AsText<T> extends StdSerializer<T> {
-    private final java.util.function.Function<T, String> format;
+    private final Function<T, String> format;
 
-    AsText(Class<T> type, java.util.function.Function<T, String> format) {
+    AsText(Class<T> type, Function<T, String> format) {
       super(type);
       this.format = format;
     }
@@ -146,9 +147,9 @@ public final class ClusterYaml {
   }
 
   private static final class FromText<T> extends StdDeserializer<T> {
-    private final java.util.function.Function<String, Optional<T>> parse;
+    private final Function<String, Optional<T>> parse;
 
-    FromText(Class<T> type, java.util.function.Function<String, Optional<T>> parse) {
+    FromText(Class<T> type, Function<String, Optional<T>> parse) {
       super(type);
       this.parse = parse;
     }

@@ -5,6 +5,7 @@ import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -116,6 +117,9 @@ final class ConfigBinder {
 
   private static @Nullable JsonNode defaultOf(RecordComponent component) {
     Setting setting = component.getAnnotation(Setting.class);
+    if (setting != null && component.getType() == List.class) {
+      return ClusterYaml.MAPPER.createArrayNode();
+    }
     return setting == null || setting.value().isEmpty() ? null : new StringNode(setting.value());
   }
 
@@ -242,7 +246,7 @@ final class ConfigBinder {
   }
 
   private static String key(RecordComponent component) {
-    return component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(java.util.Locale.ROOT);
+    return component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
   }
 
   private static String nameKey(Class<?> item) {

@@ -77,11 +77,9 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
    * The configuration of this layout, with the stored cluster's groups of other kinds and the nodes
    * that joined it later.
    */
-  public ClusterConfig config(
-      String clusterId, Path directory, Tuning tuning, ClusterConfig stored) {
-    List<Group> others = stored.groups(GroupKind.MVCC);
+  public ClusterConfig config(Path directory, ClusterConfig stored) {
     ClusterConfig config =
-        config(clusterId, directory, tuning, others)
+        config(stored.clusterId(), directory, stored.tuning(), stored.groups(GroupKind.MVCC))
             .withBootstrap(stored.bootstrap())
             .with(stored.security());
     int moved = basePort - stored.balancer().listen().port();
@@ -112,14 +110,10 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /** The configuration of a new cluster. */
-  public ClusterConfig config(String clusterId, Path directory, Tuning tuning) {
-    return config(
-        clusterId,
-        directory,
-        tuning,
-        List.of(
-            new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, spread(1)),
-            new Group(META_ID, GroupView.META, GroupKind.MVCC, 0, spread(2))));
+  public ClusterConfig config(String clusterId, Path directory) {
+    Group etcd = new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, spread(1));
+    Group meta = new Group(META_ID, GroupView.META, GroupKind.MVCC, 0, spread(2));
+    return config(clusterId, directory, Tuning.DEFAULT, List.of(etcd, meta));
   }
 
   /** Nodes that are far from each other, so that they belong to different groups. */

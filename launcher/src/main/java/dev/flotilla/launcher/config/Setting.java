@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Setting {
-  /** The default; empty = none. */
+  /** The default; empty = none. A list with this annotation is empty by default. */
   String value() default "";
 
   /** The minimum number or size; needs {@link #max}. */

@@ -8,8 +8,6 @@ import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,24 +31,19 @@ import tools.jackson.databind.node.ObjectNode;
       "  DELETE key",
       "",
       "With --json a line is an object of op (put, get, delete), key, value, ttl, if_revision,",
-      "if_absent, if_present, for keys and values of any kind; key_base64 and value_base64 for"
-          + " bytes.",
+      "if_absent, if_present, for keys and values of any kind; key_base64 and value_base64 for bytes.",
       "Blank lines and those that begin with # are passed over.",
       "",
-      "Lines go in batches of up to 1000. Those on one key take effect in their order, all others"
-          + " of a",
-      "batch at the same time. A batch is no transaction: each line succeeds or fails by itself."
-          + " That a",
-      "key is absent is an answer, not a failure. Exit code 1 when a line failed. When no answer"
-          + " comes",
+      "Lines go in batches of up to 1000. Those on one key take effect in their order, all others of a",
+      "batch at the same time. A batch is no transaction: each line succeeds or fails by itself. That a",
+      "key is absent is an answer, not a failure. Exit code 1 when a line failed. When no answer comes",
       "the rest is not sent, and nothing is sent twice."
     },
     footer = {
       "  flotilla batch changes.txt",
       "  printf 'SET a 1\\nGET a\\n' | flotilla batch",
       "  flotilla batch --json -o json operations.jsonl > results.jsonl",
-      "  echo '{\"op\":\"put\",\"key\":\"s\",\"value\":\"1\",\"ttl\":\"30s\"}' | flotilla batch"
-          + " --json"
+      "  echo '{\"op\":\"put\",\"key\":\"s\",\"value\":\"1\",\"ttl\":\"30s\"}' | flotilla batch --json"
     })
 public final class BatchCommand implements Callable<Integer> {
   private static final int MAX_NAMED = 10;
@@ -84,15 +77,8 @@ public final class BatchCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     BatchRun run = new BatchRun(options.client()::batch, this::report);
-    Path from = file;
-    if (from == null || from.equals(Path.of("-"))) {
-      send(new BufferedInputStream(standardInput.get()), run);
-    } else {
-      try (InputStream in = new BufferedInputStream(Files.newInputStream(from))) {
-        send(in, run);
-      } catch (NoSuchFileException e) {
-        throw new CommandFailure(ExitCode.FAILED, "There is no file " + from + ".", "", e);
-      }
+    try (InputStream in = new BufferedInputStream(ValueInput.open(file, standardInput))) {
+      send(in, run);
     }
     if (failed > 0) {
       throw CommandFailure.failed(
@@ -110,7 +96,6 @@ public final class BatchCommand implements Callable<Integer> {
 
   private void send(InputStream in, BatchRun run) {
     long number = 0;
-    IOException broken = null;
     try {
       ByteArrayOutputStream line = new ByteArrayOutputStream();
       while (readLine(in, line)) {
@@ -123,17 +108,14 @@ public final class BatchCommand implements Callable<Integer> {
         line.reset();
       }
     } catch (IOException e) {
-      broken = e;
+      run.flush();
+      throw CommandFailure.failed(
+          "Reading broke off after line %d: %s. All lines before were sent."
+              .formatted(number, e.getMessage()),
+          "",
+          e);
     }
     run.flush();
-    if (broken != null) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
-          "Reading broke off after line %d: %s. All lines before were sent."
-              .formatted(number, broken.getMessage()),
-          "",
-          broken);
-    }
   }
 
   /**
@@ -170,7 +152,7 @@ public final class BatchCommand implements Callable<Integer> {
     if (isFailure && ++failed <= MAX_NAMED) {
       firstFailed.add(line.number());
     }
-    if (options.output().json()) {
+    if (options.json()) {
       ObjectNode document = Json.MAPPER.createObjectNode().put("line", line.number());
       terminal.line(document.setAll(result).toString());
     } else if (isFailure) {

@@ -2,8 +2,6 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.launcher.config.DidYouMean;
 import dev.flotilla.launcher.terminal.Json;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -67,10 +65,8 @@ record BatchLine(long number, String verb, String key, String json, String probl
    * @return empty for a blank line, or a comment that begins with #
    */
   static Optional<BatchLine> parse(long number, byte[] line, boolean isJson) {
-    String text;
-    try {
-      text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(line)).toString();
-    } catch (CharacterCodingException e) {
+    String text = OneLine.utf8(line).orElse(null);
+    if (text == null) {
       return Optional.of(
           refused(
               number,

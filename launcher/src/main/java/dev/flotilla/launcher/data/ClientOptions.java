@@ -4,7 +4,6 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ProcessCredentials;
@@ -17,9 +16,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.tls.CertificateFiles;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -34,15 +31,14 @@ public final class ClientOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      defaultValue = "10s",
       converter = DurationConverter.class,
       description = "How long to wait for an answer, as in 500ms or 10s. Default: 10s.")
   private Duration timeout = Duration.ofSeconds(10);
 
   @Mixin private OutputOption output = new OutputOption();
 
-  public OutputOption output() {
-    return output;
+  public boolean json() {
+    return output.json();
   }
 
   public KvClient client() {
@@ -63,8 +59,7 @@ public final class ClientOptions {
           .ifPresent(files -> builder.tls(files.authorities(), files.certificate(), files.key()));
       return builder.connect();
     } catch (NotAppliedException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
+      throw CommandFailure.failed(
           String.valueOf(e.getMessage()),
           "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
@@ -75,7 +70,7 @@ public final class ClientOptions {
     return cluster;
   }
 
-  void print(Terminal terminal, Map<String, ? extends @Nullable Object> document, String text) {
+  public void print(Terminal terminal, Object document, String... text) {
     output.print(terminal, document, text);
   }
 
@@ -103,7 +98,7 @@ public final class ClientOptions {
     ClusterConfig config = cluster.config();
     ClusterConfig.Tls secure = config.security().tls();
     return Balancer.of(
-        (secure == null ? "http://" : "https://") + config.balancer().advertise(),
+        config.scheme() + config.balancer().advertise(),
         Optional.ofNullable(secure).map(folder -> folder.files(ProcessCredentials.ADMIN)));
   }
 }

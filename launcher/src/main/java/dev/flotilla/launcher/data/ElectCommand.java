@@ -21,8 +21,7 @@ import picocli.CommandLine.Spec;
     name = "elect",
     description = {
       "Waits until it is elected and runs a command while it leads.",
-      "The others see VALUE. Without VALUE, prints that of the present leader; exit code 3 when"
-          + " there",
+      "The others see VALUE. Without VALUE, prints that of the present leader; exit code 3 when there",
       "is none. As to the command, see flotilla lock --help."
     },
     footer = {

@@ -9,7 +9,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -38,21 +38,14 @@ public final class ExportCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "PREFIX",
       arity = "0..1",
-      defaultValue = "",
       description = "What the keys begin with. Default: all keys.")
   private String prefix = "";
 
   private final Terminal terminal;
-  private final InstantSource clock;
   private long printed;
 
   public ExportCommand(Terminal terminal) {
-    this(terminal, InstantSource.system());
-  }
-
-  ExportCommand(Terminal terminal, InstantSource clock) {
     this.terminal = terminal;
-    this.clock = clock;
   }
 
   @Override
@@ -90,6 +83,6 @@ public final class ExportCommand implements Callable<Integer> {
                     key.bytes(),
                     found.bytes(),
                     found.revision(),
-                    found.timeToLive().map(left -> clock.instant().plus(left))));
+                    found.timeToLive().map(left -> Instant.now().plus(left))));
   }
 }

@@ -2,8 +2,6 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.Request;
 import dev.flotilla.launcher.terminal.Json;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,11 +32,10 @@ final class ExportedKey {
   }
 
   private static void put(ObjectNode line, String name, byte[] bytes) {
-    try {
-      line.put(name, StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
-    } catch (CharacterCodingException e) {
-      line.put(name + "_base64", Base64.getEncoder().encodeToString(bytes));
-    }
+    OneLine.utf8(bytes)
+        .ifPresentOrElse(
+            text -> line.put(name, text),
+            () -> line.put(name + "_base64", Base64.getEncoder().encodeToString(bytes)));
   }
 
   /**

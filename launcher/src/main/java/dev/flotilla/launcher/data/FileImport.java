@@ -5,11 +5,9 @@ import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.terminal.Json;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,8 +18,8 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Writes the keys of an export. Keys go in portions whose writes run at the same time; a key that
- * comes twice begins a new portion, so that its last line wins.
+ * Writes the keys of an export. Keys go in batches whose writes run at the same time; a key that
+ * comes twice begins a new batch, so that its last line wins.
  */
 final class FileImport {
   private static final int MAX_KEYS = 1_000;
@@ -31,8 +29,7 @@ final class FileImport {
 
   private final FlotillaClient client;
   private final boolean keepsExisting;
-  private final InstantSource clock;
-  private final List<Request<WriteResult>> portion = new ArrayList<>();
+  private final List<Request<WriteResult>> batch = new ArrayList<>();
   private final List<Integer> lines = new ArrayList<>();
   private final Set<ByteBuffer> keys = new HashSet<>();
   private long bytes;
@@ -43,34 +40,21 @@ final class FileImport {
   /**
    * @param keepsExisting whether keys that exist are left as they are
    */
-  FileImport(FlotillaClient client, boolean keepsExisting, InstantSource clock) {
+  FileImport(FlotillaClient client, boolean keepsExisting) {
     this.client = client;
     this.keepsExisting = keepsExisting;
-    this.clock = clock;
   }
 
-  /** Keys written. */
-  long written() {
-    return written;
-  }
-
-  /** Keys left as they are, because they exist. */
-  long kept() {
-    return kept;
-  }
-
-  /** Keys left out, because their time is over. */
-  long expired() {
-    return expired;
-  }
+  /** Keys that were written, left as they are because they exist, and left out as expired. */
+  record Counts(long written, long kept, long expired) {}
 
   /**
    * Reads to the end of the input.
    *
    * @throws CommandFailure when a line is no exported key or cannot be written. All lines before
-   *     the portion with that line are written; of the others, some may be.
+   *     the batch with that line are written; of the others, some may be.
    */
-  void read(InputStream in) {
+  Counts read(InputStream in) {
     int line = 1;
     try (JsonParser parser = Json.MAPPER.createParser(in)) {
       while (parser.nextToken() != null) {
@@ -86,38 +70,38 @@ final class FileImport {
       throw unreadable(line, "is no exported key: " + e.getMessage(), e);
     }
     flush();
+    return new Counts(written, kept, expired);
   }
 
   private CommandFailure unreadable(int line, String problem, Exception cause) {
     flush();
-    return new CommandFailure(
-        ExitCode.FAILED,
+    return CommandFailure.failed(
         "Line %d %s.".formatted(line, OneLine.printable(problem)),
         "All lines before are written. With the input mended, the same command may run again.",
         cause);
   }
 
   private void add(int line, JsonNode node) {
-    Optional<Request.Put> put = ExportedKey.request(node, clock.millis());
+    Optional<Request.Put> put = ExportedKey.request(node, System.currentTimeMillis());
     if (put.isEmpty()) {
       expired++;
       return;
     }
     byte[] key = ExportedKey.bytes(node, "key");
     long size = key.length + ExportedKey.bytes(node, "value").length;
-    if (portion.size() == MAX_KEYS
+    if (batch.size() == MAX_KEYS
         || bytes + size > MAX_BYTES
         || keys.contains(ByteBuffer.wrap(key))) {
       flush();
     }
-    portion.add(keepsExisting ? put.get().ifAbsent() : put.get());
+    batch.add(keepsExisting ? put.get().ifAbsent() : put.get());
     lines.add(line);
     keys.add(ByteBuffer.wrap(key));
     bytes += size;
   }
 
   private void flush() {
-    List<Outcome<WriteResult>> outcomes = client.executeAll(portion);
+    List<Outcome<WriteResult>> outcomes = client.executeAll(batch);
     for (int i = 0; i < outcomes.size(); i++) {
       switch (outcomes.get(i)) {
         case Outcome.Applied<WriteResult> _ -> written++;
@@ -127,15 +111,14 @@ final class FileImport {
         case Outcome.Unknown<WriteResult> maybe -> throw failed(lines.get(i), maybe.message());
       }
     }
-    portion.clear();
+    batch.clear();
     lines.clear();
     keys.clear();
     bytes = 0;
   }
 
   private CommandFailure failed(int line, String message) {
-    return new CommandFailure(
-        ExitCode.FAILED,
+    return CommandFailure.failed(
         "The key of line %d was not written: %s.".formatted(line, message),
         "All lines before %d are written. The same command may run again.".formatted(lines.get(0)));
   }

@@ -63,8 +63,7 @@ final class GuardedCommand {
     try {
       return builder.start();
     } catch (IOException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED, "The command does not start: " + e.getMessage(), "", e);
+      throw CommandFailure.failed("The command does not start: " + e.getMessage(), "", e);
     }
   }
 

@@ -6,7 +6,6 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.node.StopSignals;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusException;
@@ -14,11 +13,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -36,10 +32,8 @@ import picocli.CommandLine.Parameters;
       "An export: each key gets its value, its revision and the rest of its time to live. Expired",
       "keys are left out. The same import may run again; keys that exist then get newer revisions.",
       "",
-      "With --etcd: first all keys of that etcd, and then every change, until Ctrl-C. So both can"
-          + " run side",
-      "by side until all programs use the new address. Keys with a lease are left out: their"
-          + " programs",
+      "With --etcd: first all keys of that etcd, and then every change, until Ctrl-C. So both can run side",
+      "by side until all programs use the new address. Keys with a lease are left out: their programs",
       "create them again. Ctrl-C waits for the last changes."
     },
     footer = {
@@ -49,7 +43,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla import --etcd http://10.0.0.5:2379 --prefix config/ --once"
     })
 public final class ImportCommand implements Callable<Integer> {
-  private static final Duration LOOK = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final int PORT = 2_379;
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
@@ -85,7 +79,6 @@ public final class ImportCommand implements Callable<Integer> {
     @Option(
         names = "--prefix",
         paramLabel = "PREFIX",
-        defaultValue = "",
         description = "Copies only keys that begin with it. Default: all.")
     private String prefix = "";
 
@@ -115,29 +108,17 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private int readFile() throws IOException {
-    Path from = file;
-    if (from == null || from.equals(Path.of("-"))) {
-      return read(ValueInput.standardInput());
-    }
-    try (InputStream in = Files.newInputStream(from)) {
-      return read(in);
-    } catch (NoSuchFileException e) {
-      throw new CommandFailure(ExitCode.FAILED, "There is no file " + from + ".", "", e);
-    }
-  }
-
-  private int read(InputStream in) {
-    try (FlotillaClient client = options.connect()) {
-      FileImport files = new FileImport(client, ifAbsent, InstantSource.system());
-      files.read(in);
+    try (InputStream in = ValueInput.open(file, ValueInput::standardInput);
+        FlotillaClient client = options.connect()) {
+      FileImport.Counts keys = new FileImport(client, ifAbsent).read(in);
       options.print(
           terminal,
-          Json.object("written", files.written(), "kept", files.kept(), "expired", files.expired()),
+          keys,
           "%,d keys written%s%s"
               .formatted(
-                  files.written(),
-                  files.kept() == 0 ? "" : ", %,d kept as they were".formatted(files.kept()),
-                  files.expired() == 0 ? "" : ", %,d expired".formatted(files.expired())));
+                  keys.written(),
+                  keys.kept() == 0 ? "" : ", %,d kept as they were".formatted(keys.kept()),
+                  keys.expired() == 0 ? "" : ", %,d expired".formatted(keys.expired())));
       return ExitCode.DONE;
     }
   }
@@ -152,8 +133,7 @@ public final class ImportCommand implements Callable<Integer> {
       copy(from, new EtcdCopy(source, target, from.prefix));
       return ExitCode.DONE;
     } catch (StatusException | IllegalStateException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
+      throw CommandFailure.failed(
           "The copy broke off: " + e.getMessage() + ".",
           reached == null
               ? "Nothing is wrong with what was copied; the same command begins again."
@@ -176,7 +156,7 @@ public final class ImportCommand implements Callable<Integer> {
       if (!from.once) {
         follow(copy, follower);
       }
-      terminal.line("Equal as of revision %d.".formatted(follower.finish(LOOK)));
+      terminal.line("Equal as of revision %d.".formatted(follower.finish(POLL_INTERVAL)));
     } finally {
       reached = follower.seen();
     }
@@ -201,7 +181,7 @@ public final class ImportCommand implements Callable<Integer> {
     terminal.line("Changes follow. Ctrl-C ends it when the last one is here.");
     long told = 0;
     while (!signals.isAsked()) {
-      follower.follow(LOOK);
+      follower.follow(POLL_INTERVAL);
       if (copy.changes() > told) {
         told = copy.changes();
         terminal.line("changes: %,d, up to revision %d".formatted(told, follower.seen()));

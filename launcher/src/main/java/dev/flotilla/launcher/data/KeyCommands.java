@@ -5,12 +5,11 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,7 +50,7 @@ public interface KeyCommands {
           boolean raw,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     KvClient.Answer answer = options.client().get(key, consistency.name());
-    if (options.output().json()) {
+    if (options.json()) {
       terminal().line(Json.text(document(key, answer)));
       return ExitCode.DONE;
     }
@@ -64,14 +63,9 @@ public interface KeyCommands {
 
   /** The value as text if it is UTF-8, else in Base64 under another field name. */
   private static Map<String, @Nullable Object> document(String key, KvClient.Answer answer) {
-    String name = "value";
-    String value;
-    try {
-      value = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(answer.body())).toString();
-    } catch (CharacterCodingException e) {
-      name = "valueBase64";
-      value = Base64.getEncoder().encodeToString(answer.body());
-    }
+    Optional<String> text = OneLine.utf8(answer.body());
+    String name = text.isPresent() ? "value" : "valueBase64";
+    String value = text.orElseGet(() -> Base64.getEncoder().encodeToString(answer.body()));
     return Json.object(
         "key", key, name, value, "revision", answer.revision(), "group", answer.group());
   }
@@ -155,8 +149,7 @@ public interface KeyCommands {
       description = {
         "Adds to a counter and prints the sum. A key that is absent counts from 0.",
         "",
-        "A counter is a whole number of 64 bits in decimal; exit code 1 when the value is something"
-            + " else,",
+        "A counter is a whole number of 64 bits in decimal; exit code 1 when the value is something else,",
         "4 when the sum would be outside the bounds or 64 bits. An existing counter keeps its TTL."
       },
       footer = {
@@ -210,8 +203,7 @@ public interface KeyCommands {
       description = {
         "Sets a key only if it has the expected value (atomic compare-and-set).",
         "",
-        "Exit code 4 when the value is another one, or changed while this looked; 3 when there is"
-            + " no",
+        "Exit code 4 when the value is another one, or changed while this looked; 3 when there is no",
         "such key. As with set, the new value lives until deleted unless --ttl says otherwise."
       },
       footer = {
@@ -266,10 +258,8 @@ public interface KeyCommands {
         client
             .find(key)
             .orElseThrow(() ->
-                new CommandFailure(
-                    ExitCode.NOT_FOUND,
-                    "There is no key " + key + ".",
-                    "To create it: flotilla cas --absent KEY NEW"));
+                CommandFailure.notFound(
+                    "There is no key " + key + ".", "To create it: flotilla cas --absent KEY NEW"));
     String revision = "revision " + seen.revision();
     if (!Arrays.equals(seen.body(), second.getBytes(StandardCharsets.UTF_8))) {
       throw differs(key, "The value of " + key + " is another one (" + revision + ")");

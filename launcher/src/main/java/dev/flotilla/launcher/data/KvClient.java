@@ -86,9 +86,8 @@ public final class KvClient {
    * A successful response.
    *
    * @param revision of the key after the call; empty when the response has none
-   * @param expiresIn remaining lifetime of a key that was read, as in 29500ms; empty = unlimited
    */
-  public record Answer(int status, byte[] body, String revision, String group, String expiresIn) {
+  public record Answer(int status, byte[] body, String revision, String group) {
     boolean created() {
       return status == 201;
     }
@@ -163,7 +162,7 @@ public final class KvClient {
 
   /** The document at a path such as {@code /api/status}. */
   public JsonNode get(String path) {
-    return parse(send("", "GET", path, Map.of(), NOTHING).body())
+    return Json.parseObject(send("", "GET", path, Map.of(), NOTHING).body())
         .orElseThrow(() ->
             CommandFailure.failed(
                 server + " answers something else than expected.",
@@ -183,8 +182,8 @@ public final class KvClient {
 
   public Reply post(String path, Map<String, ? extends @Nullable Object> body) {
     Response response = exchange("POST", path, JSON, utf8(Json.text(body)));
-    JsonNode document = parse(response.bytes()).orElseGet(Json.MAPPER::createObjectNode);
-    return new Reply(response.status(), document);
+    JsonNode document = Json.parseObject(response.bytes()).orElseGet(Json.MAPPER::createObjectNode);
+    return new Reply(response.status, document);
   }
 
   /**
@@ -198,7 +197,7 @@ public final class KvClient {
    */
   Optional<ObjectNode> batch(String document, Consumer<ObjectNode> results) {
     Response response = exchange("POST", "/v1/kv:batch", JSON, utf8(document));
-    int status = response.status();
+    int status = response.status;
     try (InputStream body = response.body()) {
       if (status == 200) {
         readResults(body, results);
@@ -210,7 +209,7 @@ public final class KvClient {
       }
       ObjectNode refusal = Json.MAPPER.createObjectNode().put("status", status);
       refusal.put("outcome", "not_applied").put("code", "").put("detail", "HTTP " + status);
-      parse(problem).ifPresent(refusal::setAll);
+      Json.parseObject(problem).ifPresent(refusal::setAll);
       return Optional.of(refusal.put("status", status));
     } catch (IOException e) {
       throw broken(false, e);
@@ -258,15 +257,14 @@ public final class KvClient {
       String key, String method, String path, Map<String, String> headers, byte[] body) {
     Response response = exchange(method, path, headers, body);
     byte[] bytes = response.bytes();
-    if (response.status() / 100 != 2) {
-      throw failure(key, response.status(), bytes);
+    if (response.status / 100 != 2) {
+      throw failure(key, response.status, bytes);
     }
     return new Answer(
-        response.status(),
+        response.status,
         bytes,
         response.header("ETag").replace("\"", ""),
-        response.header("X-Flotilla-Group"),
-        response.header("X-Flotilla-Expires-In"));
+        response.header("X-Flotilla-Group"));
   }
 
   /** A response whose headers have arrived. */
@@ -277,10 +275,6 @@ public final class KvClient {
     Response(HttpURLConnection connection) throws IOException {
       this.connection = connection;
       this.status = connection.getResponseCode();
-    }
-
-    int status() {
-      return status;
     }
 
     String header(String name) {
@@ -348,20 +342,17 @@ public final class KvClient {
     try {
       connection.connect();
     } catch (ConnectException | UnknownHostException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
+      throw CommandFailure.failed(
           "Nothing listens at " + server + ".",
           "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
     } catch (SSLHandshakeException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
+      throw CommandFailure.failed(
           "There is no encrypted connection to " + server + ": " + e.getMessage(),
           "Nothing was sent. To trust another authority: --ca FILE",
           e);
     } catch (IOException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
+      throw CommandFailure.failed(
           "There is no connection to %s: %s".formatted(server, e.getMessage()),
           "Nothing was sent.",
           e);
@@ -380,8 +371,7 @@ public final class KvClient {
           "See flotilla status; a longer --timeout may help.",
           e);
     }
-    return new CommandFailure(
-        ExitCode.FAILED,
+    return CommandFailure.failed(
         "The connection to %s broke%s: %s"
             .formatted(server, reads ? "" : "; whether it took effect is unknown", e.getMessage()),
         reads ? "Try again." : "Read the key to find out, then try again.",
@@ -390,7 +380,7 @@ public final class KvClient {
 
   /** Converts a problem document to a message and an exit code. */
   private static CommandFailure failure(String key, int status, byte[] body) {
-    JsonNode problem = parse(body).orElseGet(Json.MAPPER::createObjectNode);
+    JsonNode problem = Json.parseObject(body).orElseGet(Json.MAPPER::createObjectNode);
     String code = problem.path("code").asString("");
     if (status == 404 && (key.isEmpty() || !code.equals("NOT_FOUND"))) {
       return CommandFailure.failed(
@@ -399,7 +389,7 @@ public final class KvClient {
     }
     String text = problemText(problem, status);
     return switch (status) {
-      case 404 -> new CommandFailure(ExitCode.NOT_FOUND, "There is no key " + key + ".", "");
+      case 404 -> CommandFailure.notFound("There is no key " + key + ".", "");
       case 412 ->
           new CommandFailure(
               ExitCode.COMPARE_FAILED,
@@ -408,10 +398,8 @@ public final class KvClient {
                   : "The condition does not hold; " + key + " was left as it is.",
               "Read it again for its present revision: flotilla get -o json " + key);
       case 503, 504 ->
-          new CommandFailure(
-              ExitCode.NO_QUORUM,
-              text,
-              "See flotilla status: the key's group may have too few nodes running.");
+          CommandFailure.noQuorum(
+              text, "See flotilla status: the key's group may have too few nodes running.");
       case 401 -> CommandFailure.failed(text, LOG_IN);
       case 429 -> CommandFailure.failed(text, "The cluster is overloaded; try again in a moment.");
       default -> CommandFailure.failed(text, "");
@@ -433,15 +421,5 @@ public final class KvClient {
           case "not_applied" -> " It had no effect.";
           default -> "";
         };
-  }
-
-  private static Optional<ObjectNode> parse(byte[] body) {
-    try {
-      return Json.MAPPER.readTree(body) instanceof ObjectNode object
-          ? Optional.of(object)
-          : Optional.empty();
-    } catch (JacksonException e) {
-      return Optional.empty();
-    }
   }
 }

@@ -1,7 +1,10 @@
 package dev.flotilla.launcher.data;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,20 +24,30 @@ final class OneLine {
     if (text == null) {
       return MARK + (base64 == null ? "" : base64);
     }
-    return text.codePoints().noneMatch(OneLine::isDisturbing)
+    return text.codePoints().noneMatch(OneLine::isControl)
         ? text
         : MARK + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** The bytes as text; empty when they are not UTF-8. */
+  static Optional<String> utf8(byte[] bytes) {
+    try {
+      return Optional.of(
+          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+    } catch (CharacterCodingException e) {
+      return Optional.empty();
+    }
   }
 
   /** A message with text of others in it, which could steer the terminal. */
   static String printable(String message) {
     StringBuilder plain = new StringBuilder(message.length());
-    message.codePoints().forEach(c -> plain.appendCodePoint(isDisturbing(c) ? 0xFFFD : c));
+    message.codePoints().forEach(c -> plain.appendCodePoint(isControl(c) ? 0xFFFD : c));
     return plain.toString();
   }
 
   /** Control characters, and Unicode's line and paragraph separators. */
-  private static boolean isDisturbing(int character) {
+  private static boolean isControl(int character) {
     return Character.isISOControl(character) || character == 0x2028 || character == 0x2029;
   }
 }

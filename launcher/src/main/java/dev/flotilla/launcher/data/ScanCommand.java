@@ -4,7 +4,6 @@ import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
-import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,8 +23,7 @@ import tools.jackson.databind.JsonNode;
       "Lists the keys that begin with a prefix, or all, in the order of their bytes.",
       "A key that exists throughout is listed once. The list is not a point-in-time snapshot.",
       "",
-      "A key that is no text, or that would not stay on its line, is shown in base 64 behind"
-          + " base64:.",
+      "A key that is no text, or that would not stay on its line, is shown in base 64 behind base64:.",
       "With -o json each key is a document on a line of its own, with nothing changed."
     },
     footer = {
@@ -47,7 +45,6 @@ public final class ScanCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      defaultValue = "1000",
       description = "How many keys to list at most. Default: 1000.")
   private long limit = PAGE;
 
@@ -66,7 +63,6 @@ public final class ScanCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "PREFIX",
       arity = "0..1",
-      defaultValue = "",
       description = "What the keys begin with. Default: all keys.")
   private String prefix = "";
 
@@ -83,7 +79,7 @@ public final class ScanCommand implements Callable<Integer> {
     if (limit < 1) {
       throw CommandFailure.usage("--limit must be 1 or more, found " + limit, "");
     }
-    if (values && !options.output().json()) {
+    if (values && !options.json()) {
       throw CommandFailure.usage("--values needs -o json", "A value may have many lines.");
     }
     boolean more = walk(options.client());
@@ -129,7 +125,7 @@ public final class ScanCommand implements Callable<Integer> {
   }
 
   private void print(JsonNode key) {
-    if (options.output().json()) {
+    if (options.json()) {
       terminal.line(Json.text(document(key)));
     } else if (keysOnly) {
       terminal.line(shown(key));
@@ -167,17 +163,17 @@ public final class ScanCommand implements Callable<Integer> {
 
   /** Prints the buffered rows. Prints the headings once, even without rows. */
   private void printRows() {
-    if (keysOnly || options.output().json() || (headed && rows.isEmpty())) {
+    if (keysOnly || options.json() || (headed && rows.isEmpty())) {
       return;
     }
     Table table = new Table("KEY", ">REVISION", ">SIZE", "EXPIRES");
     for (JsonNode key : rows) {
       long expires = key.path("expires_at_millis").asLong(0);
       table.row(
-          Cell.of(shown(key)),
-          Cell.of(key.path("revision").asLong(0)),
-          Cell.of(key.path("size").asLong(0)),
-          Cell.of(expires == 0 ? "" : Instant.ofEpochMilli(expires).toString()));
+          shown(key),
+          key.path("revision").asLong(0),
+          key.path("size").asLong(0),
+          expires == 0 ? "" : Instant.ofEpochMilli(expires).toString());
     }
     table.lines(terminal::dim).stream().skip(headed ? 1 : 0).forEach(terminal::line);
     headed = true;
@@ -185,7 +181,7 @@ public final class ScanCommand implements Callable<Integer> {
   }
 
   private void sayThatMoreFollow() {
-    if (options.output().json()) {
+    if (options.json()) {
       terminal.problem(Json.text(Json.object("note", "more keys follow", "limit", limit)));
     } else {
       terminal.problem(

@@ -4,7 +4,11 @@ import dev.flotilla.launcher.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Values from arguments: the text itself, or - for standard input. */
 final class ValueInput {
@@ -17,6 +21,19 @@ final class ValueInput {
 
   static byte[] bytes(String argument) {
     return argument.equals("-") ? read(standardInput()) : argument.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Opens a file argument; null and - stand for standard input. */
+  static InputStream open(@Nullable Path file, Supplier<InputStream> standardInput)
+      throws IOException {
+    if (file == null || file.equals(Path.of("-"))) {
+      return standardInput.get();
+    }
+    try {
+      return Files.newInputStream(file);
+    } catch (NoSuchFileException e) {
+      throw CommandFailure.failed("There is no file " + file + ".", "", e);
+    }
   }
 
   static byte[] read(InputStream in) {

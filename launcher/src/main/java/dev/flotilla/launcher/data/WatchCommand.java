@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla watch services/ --from 4711 -o json      from a revision on"
     })
 public final class WatchCommand implements Callable<Integer> {
-  private static final Duration LOOK = Duration.ofSeconds(5);
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -44,14 +44,12 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(
       names = "--count",
       paramLabel = "N",
-      defaultValue = "0",
       description = "Exits after N changes. Default: runs until Ctrl-C.")
   private long count;
 
   @Parameters(
       paramLabel = "PREFIX",
       arity = "0..1",
-      defaultValue = "",
       description = "What the keys begin with. Default: all keys.")
   private String prefix = "";
 
@@ -70,7 +68,7 @@ public final class WatchCommand implements Callable<Integer> {
     try (FlotillaClient client = options.connect()) {
       Function<Duration, List<Change>> next = open(client);
       for (long printed = 0; count == 0 || printed < count; ) {
-        List<Change> changes = next.apply(LOOK);
+        List<Change> changes = next.apply(POLL_TIMEOUT);
         long wanted = count == 0 ? changes.size() : Math.min(count - printed, changes.size());
         changes.stream().limit(wanted).forEach(this::print);
         printed += wanted;
@@ -93,21 +91,18 @@ public final class WatchCommand implements Callable<Integer> {
 
   private void print(Change change) {
     switch (change) {
-      case Change.Put put ->
-          options.print(
-              terminal,
-              Json.object(
-                  "revision", put.revision(), "key", put.key(), "value", put.entry().text()),
-              put.revision()
-                  + " put "
-                  + OneLine.printable(put.key())
-                  + " "
-                  + OneLine.printable(put.entry().text()));
+      case Change.Put put -> {
+        String value = put.entry().text();
+        options.print(
+            terminal,
+            Json.object("revision", put.revision(), "key", put.key(), "value", value),
+            OneLine.printable(put.revision() + " put " + put.key() + " " + value));
+      }
       case Change.Deleted deleted ->
           options.print(
               terminal,
               Json.object("revision", deleted.revision(), "key", deleted.key(), "deleted", true),
-              deleted.revision() + " delete " + OneLine.printable(deleted.key()));
+              OneLine.printable(deleted.revision() + " delete " + deleted.key()));
     }
   }
 }

@@ -28,8 +28,7 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "  flotilla balancer --cluster cluster.yaml",
-      "  flotilla balancer --cluster cluster.yaml --set balancer.http=0.0.0.0:9090 --set"
-          + " balancer.etcd="
+      "  flotilla balancer --cluster cluster.yaml --set balancer.http=0.0.0.0:9090 --set balancer.etcd="
     })
 public final class BalancerCommand implements Callable<Integer> {
   @Mixin private SetOption set = new SetOption();
@@ -62,16 +61,16 @@ public final class BalancerCommand implements Callable<Integer> {
     Overrides overrides = set.overrides();
     ClusterConfig cluster = clusterOption.config(overrides);
     HostPort listen = cluster.balancer().listen();
-    Preflight.isProtected(cluster, Map.of("balancer http", listen));
-    Preflight.portsAreFree(
+    Preflight.requireProtected(cluster, Map.of("balancer http", listen));
+    Preflight.requireFreePorts(
         Map.of("balancer http", listen),
         "Stop that program, or choose another address with --set balancer.http=HOST:PORT.");
     cluster
         .etcdPorts()
         .forEach((key, port) -> {
           Map<String, HostPort> address = Map.of(key, port.etcd().listen());
-          Preflight.isProtected(cluster, address);
-          Preflight.portsAreFree(
+          Preflight.requireProtected(cluster, address);
+          Preflight.requireFreePorts(
               address,
               "Choose another address with --set "
                   + key

@@ -24,8 +24,7 @@ import picocli.CommandLine.Spec;
       "Injects a fault into a node of the cluster in the data directory.",
       "No write that was answered is lost by it.",
       "",
-      "kill, pause, resume and restart want flotilla up --processes; partition and heal want it to"
-          + " have",
+      "kill, pause, resume and restart want flotilla up --processes; partition and heal want it to have",
       "been started with --enable-chaos."
     },
     commandListHeading = "%nActions:%n",
@@ -90,18 +89,11 @@ public final class ChaosCommand implements Runnable {
       try {
         done = new LocalCluster(clusterOption.directory()).act(action, node);
       } catch (LocalNodes.RefusedException e) {
-        throw new CommandFailure(
-            ExitCode.FAILED,
-            String.valueOf(e.getMessage()) + ".",
-            "Nothing was done. flotilla status shows the nodes.",
-            e);
+        throw CommandFailure.failed(
+            e.getMessage() + ".", "Nothing was done. flotilla status shows the nodes.", e);
       }
-      if (output.json()) {
-        terminal.line(
-            Json.text(Json.object("node", node, "action", action.text(), "message", done)));
-      } else {
-        terminal.line(done);
-      }
+      output.print(
+          terminal, Json.object("node", node, "action", action.text(), "message", done), done);
       return ExitCode.DONE;
     }
   }

@@ -13,26 +13,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 @Command(
     name = "demo",
     description = {
       "A guided tour of about half a minute: a leader dies, nothing is lost.",
-      "Starts ten processes on ports of their own, writes, kills a leader with kill -9, shows how"
-          + " long",
-      "nobody could write and that nothing is lost, starts the node again, compares all replicas,"
-          + " stops",
+      "Starts ten processes on ports of their own, writes, kills a leader with kill -9, shows how long",
+      "nobody could write and that nothing is lost, starts the node again, compares all replicas, stops",
       "everything and deletes its data."
     },
     footer = {
@@ -41,7 +34,6 @@ import tools.jackson.databind.JsonNode;
       "  flotilla demo -o json               only what was found, when it is over"
     })
 public final class DemoCommand implements Callable<Integer> {
-  private static final Logger LOG = LoggerFactory.getLogger(DemoCommand.class);
   private static final String KEEP = "To keep its data and logs: flotilla demo --keep";
   private static final String BUSY =
       "Its ten processes need some free processor time; try again when the machine has it. " + KEEP;
@@ -50,7 +42,6 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--base-port",
       paramLabel = "PORT",
-      defaultValue = "28080",
       description = "As in flotilla up. Default: 28080, so that it runs beside a cluster of yours.")
   private int basePort = 28_080;
 
@@ -89,14 +80,10 @@ public final class DemoCommand implements Callable<Integer> {
         terminal.line("The data is in " + data + ".");
       }
     }
-    if (output.json()) {
-      Map<String, @Nullable Object> document =
-          Json.MAPPER.convertValue(findings, new TypeReference<>() {});
-      document.put("dataDirectory", keep ? data.toString() : null);
-      terminal.line(Json.text(document));
-    } else {
-      terminal.line("Your turn: " + terminal.bold("flotilla up") + ", or flotilla --help.");
-    }
+    ObjectNode document = Json.MAPPER.valueToTree(findings);
+    document.put("dataDirectory", keep ? data.toString() : null);
+    output.print(
+        terminal, document, "Your turn: " + terminal.bold("flotilla up") + ", or flotilla --help.");
     return ExitCode.DONE;
   }
 
@@ -128,12 +115,10 @@ public final class DemoCommand implements Callable<Integer> {
    */
   static CommandFailure notStarted(String errors) {
     String last = errors.lines().filter(line -> !line.isBlank()).reduce("", (_, next) -> next);
-    JsonNode document = Json.MAPPER.createObjectNode(); // for the JVM's own words
-    try {
-      document = Json.MAPPER.readTree(last);
-    } catch (JacksonException e) {
-      LOG.debug("event=no-json", e);
-    }
+    // The JVM's own errors are no JSON.
+    JsonNode document =
+        Json.parseObject(last.getBytes(StandardCharsets.UTF_8))
+            .orElseGet(Json.MAPPER::createObjectNode);
     int exitCode = document.path("exitCode").asInt(ExitCode.FAILED);
     return new CommandFailure(
         exitCode,

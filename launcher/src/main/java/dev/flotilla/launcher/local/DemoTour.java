@@ -4,7 +4,6 @@ import dev.flotilla.balancer.LocalNodes.Action;
 import dev.flotilla.balancer.LocalNodes.RefusedException;
 import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.admin.ClusterTable;
 import dev.flotilla.launcher.admin.StateComparison;
 import dev.flotilla.launcher.chaos.LocalCluster;
@@ -22,16 +21,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 
 /** The steps of the tour. Each shows the command that does the same. */
 final class DemoTour {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration HASH_TIMEOUT = Duration.ofSeconds(35);
   private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(60);
-  private static final long LOOK_MILLIS = 100;
+  private static final long POLL_MILLIS = 100;
   private static final int KEYS = 300;
   private static final String KEY = "greeting";
 
@@ -123,19 +119,20 @@ final class DemoTour {
     step("The dead node comes back and catches up", "flotilla chaos restart " + leader);
     terminal.line(act(Action.RESTART, leader));
     beganNanos = System.nanoTime();
-    await(() -> hasCaughtUp(leader), leader + " to catch up");
+    terminal.progress("waiting for " + leader + " to catch up");
+    if (!Poller.SYSTEM.until(() -> hasCaughtUp(leader), WAIT_TIMEOUT, POLL_MILLIS)) {
+      throw CommandFailure.noQuorum("Timed out waiting for " + leader + " to catch up.", "");
+    }
     long caughtUpMillis = millisSince(beganNanos);
     terminal.line(leader + " holds what the others hold after " + caughtUpMillis + " ms.");
 
     step("All replicas hold the same", "flotilla verify");
     StateComparison comparison = new StateComparison();
     try (ClusterConnection cluster = new ClusterConnection(config, HASH_TIMEOUT, true)) {
-      await(
-          () -> {
-            comparison.add(cluster, cluster.look());
-            return comparison.isComplete();
-          },
-          "replicas at the same index");
+      terminal.progress("waiting for replicas at the same index");
+      if (!comparison.poll(cluster, WAIT_TIMEOUT)) {
+        throw CommandFailure.noQuorum("Timed out waiting for replicas at the same index.", "");
+      }
     }
     for (StateComparison.Verdict verdict : comparison.verdicts()) {
       terminal.line(
@@ -168,16 +165,15 @@ final class DemoTour {
     terminal.line(terminal.bold(++step + ". " + what) + terminal.dim("   $ " + command));
   }
 
-  private <T> T look(BiFunction<ClusterConnection, ClusterView, T> question) {
+  private ClusterView look() {
     try (ClusterConnection cluster = new ClusterConnection(config, REQUEST_TIMEOUT, false)) {
-      return question.apply(cluster, cluster.look());
+      return cluster.look();
     }
   }
 
   private void table() {
     terminal.line();
-    look((cluster, view) -> new ClusterTable(cluster, view, false).lines(terminal, ""))
-        .forEach(terminal::line);
+    terminal.line(new ClusterTable(config, look(), false).text(terminal, ""));
   }
 
   private KvClient.Answer put(String key, String value) {
@@ -189,41 +185,30 @@ final class DemoTour {
   }
 
   private String leaderOf(String group) {
-    return look((cluster, view) ->
-            view.groups().stream()
-                .filter(each -> each.name().equals(group))
-                .map(ClusterView.Group::leader)
-                .filter(Objects::nonNull)
-                .map(leader -> cluster.nameOf(leader.node().id()))
-                .findFirst())
-        .orElseThrow(() -> new CommandFailure(ExitCode.NO_QUORUM, group + " has no leader.", ""));
+    return look()
+        .group(config.groupNamed(group).id())
+        .map(ClusterView.Group::leader)
+        .map(leader -> config.nodeName(leader.node().id()))
+        .orElseThrow(() -> CommandFailure.noQuorum(group + " has no leader.", ""));
   }
 
   private boolean hasCaughtUp(String node) {
-    return look((cluster, view) ->
-        view.groups().stream()
-            .flatMap(group ->
-                group.members().stream()
-                    .filter(member -> cluster.nameOf(member.node().id()).equals(node))
-                    .map(member ->
-                        member.state().isActive()
-                            && group.leader() != null
-                            && member.replica().getAppliedIndex() >= group.commitIndex()))
-            .allMatch(caughtUp -> caughtUp));
+    int id = config.node(node).orElseThrow().id();
+    return look().groups().stream()
+        .allMatch(group -> group.member(id).map(member -> isCurrent(group, member)).orElse(true));
+  }
+
+  private static boolean isCurrent(ClusterView.Group group, ClusterView.Member member) {
+    return member.state().isActive()
+        && group.leader() != null
+        && member.replica().getAppliedIndex() >= group.commitIndex();
   }
 
   private String act(Action action, String node) {
     try {
       return new LocalCluster(directory).act(action, node);
     } catch (RefusedException e) {
-      throw new CommandFailure(ExitCode.FAILED, e.getMessage() + ".", "", e);
-    }
-  }
-
-  private void await(BooleanSupplier condition, String what) throws InterruptedException {
-    terminal.progress("waiting for " + what);
-    if (!Poller.ofTheClock().until(condition, WAIT_TIMEOUT, LOOK_MILLIS)) {
-      throw new CommandFailure(ExitCode.NO_QUORUM, "Timed out waiting for " + what + ".", "");
+      throw CommandFailure.failed(e.getMessage() + ".", "", e);
     }
   }
 

@@ -13,6 +13,7 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -24,7 +25,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 @Command(
@@ -32,10 +32,8 @@ import tools.jackson.databind.JsonNode;
     description = {
       "Shows the end of the log of one process, or of all merged by time.",
       "",
-      "flotilla up logs as flotilla when everything runs in its process; with --processes it logs"
-          + " as",
-      "supervisor, each node under its name and the balancer as balancer. audit shows the"
-          + " elections,",
+      "flotilla up logs as flotilla when everything runs in its process; with --processes it logs as",
+      "supervisor, each node under its name and the balancer as balancer. audit shows the elections,",
       "changes of leader and of members of all nodes. up shows what flotilla start printed.",
       "",
       "Exit code 3 when there is no such log."
@@ -49,7 +47,7 @@ import tools.jackson.databind.JsonNode;
     })
 public final class LogsCommand implements Callable<Integer> {
   private static final String AUDIT = "audit";
-  private static final long LOOK_MILLIS = 200;
+  private static final long POLL_MILLIS = 200;
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
@@ -65,7 +63,6 @@ public final class LogsCommand implements Callable<Integer> {
   @Option(
       names = {"-n", "--lines"},
       paramLabel = "N",
-      defaultValue = "50",
       description = "How many lines of what is there. Default: 50.")
   private int lines = 50;
 
@@ -74,11 +71,7 @@ public final class LogsCommand implements Callable<Integer> {
       description = "Goes on with what comes, until Ctrl-C.")
   private boolean follow;
 
-  @Option(
-      names = "--grep",
-      paramLabel = "TEXT",
-      defaultValue = "",
-      description = "Only lines with this text in them.")
+  @Option(names = "--grep", paramLabel = "TEXT", description = "Only lines with this text in them.")
   private String grep = "";
 
   private final Terminal terminal;
@@ -105,8 +98,7 @@ public final class LogsCommand implements Callable<Integer> {
     }
     Path directory = clusterOption.directory().resolve("logs");
     String selector = name == null ? LogSession.LOG : name.equals(AUDIT) ? LogSession.AUDIT : name;
-    String text = grep;
-    try (LogSession session = new LogSession(directory, selector, line -> line.contains(text))) {
+    try (LogSession session = new LogSession(directory, selector, line -> line.contains(grep))) {
       if (session.isEmpty()) {
         throw nothing(directory);
       }
@@ -131,7 +123,7 @@ public final class LogsCommand implements Callable<Integer> {
         return; // the reader has gone, as in logs -f | head
       }
       if (news.isEmpty()) {
-        sleeper.sleep(LOOK_MILLIS);
+        sleeper.sleep(POLL_MILLIS);
       }
     }
   }
@@ -144,8 +136,7 @@ public final class LogsCommand implements Callable<Integer> {
           "There are no logs in " + directory + ".",
           "Start a cluster with: flotilla start (or name its folder with --data-dir).");
     }
-    return new CommandFailure(
-        ExitCode.NOT_FOUND,
+    return CommandFailure.notFound(
         "There is no log of " + name + DidYouMean.hint(name, known) + " in " + directory + ".",
         "There is "
             + String.join(", ", known)
@@ -176,12 +167,9 @@ public final class LogsCommand implements Callable<Integer> {
    * An audit event as time, node, group, kind and text. Returns a line that is no event unchanged.
    */
   static String auditText(String line) {
-    JsonNode event;
-    try {
-      event = Json.MAPPER.readTree(line);
-    } catch (JacksonException e) {
-      return line;
-    }
+    JsonNode event =
+        Json.parseObject(line.getBytes(StandardCharsets.UTF_8))
+            .orElseGet(Json.MAPPER::createObjectNode);
     String group = event.path("group").asString("");
     return event.path("text").isMissingNode()
         ? line

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JoiningNode;
@@ -26,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,25 +39,18 @@ import picocli.CommandLine.Parameters;
     description = {
       "Runs one node of a cluster; with --join, a new one.",
       "",
-      "Until SIGTERM or Ctrl-C, which make it transfer its leaderships, flush and end. Exit code 70"
-          + " when its disk failed or is damaged.",
+      "Until SIGTERM or Ctrl-C, which make it transfer its leaderships, flush and end. Exit code 70 when its disk failed or is damaged.",
       "",
-      "With --join it starts as a node that is to join a group: it hosts a replica that waits,"
-          + " takes",
-      "no part in any vote and does no harm, until flotilla members add adds it. In the folder"
-          + " of",
-      "flotilla up a new node gets its number from its name, the next free ports, and a place in"
-          + " the",
-      "cluster file, so that it comes back with the cluster. After that it is started like any"
-          + " other.",
+      "With --join it starts as a node that is to join a group: it hosts a replica that waits, takes",
+      "no part in any vote and does no harm, until flotilla members add adds it. In the folder of",
+      "flotilla up a new node gets its number from its name, the next free ports, and a place in the",
+      "cluster file, so that it comes back with the cluster. After that it is started like any other.",
       "",
-      "A node without data waits for the members that have it. When the whole cluster is new, start"
-          + " all",
+      "A node without data waits for the members that have it. When the whole cluster is new, start all",
       "its nodes and then run flotilla init, once. (flotilla up does that by itself.)"
     },
     footer = {
-      "  flotilla node n10 --join g1                  a tenth node beside flotilla up, for group"
-          + " g1",
+      "  flotilla node n10 --join g1                  a tenth node beside flotilla up, for group g1",
       "  flotilla members add g1 n10                  then, in another terminal, adds it",
       "  flotilla node n3                             n3 of ./flotilla-data again, after kill -9",
       "  flotilla node n1 --cluster cluster.yaml       n1 of a cluster file of your own",
@@ -164,17 +157,18 @@ public final class NodeCommand implements Callable<Integer> {
       throws IOException {
     Map<String, HostPort> addresses =
         Map.of("grpc", self.grpc().listen(), "http", self.http().listen());
-    Preflight.isProtected(cluster, addresses);
-    Preflight.portsAreFree(
+    Preflight.requireProtected(cluster, addresses);
+    Preflight.requireFreePorts(
         addresses,
         "Stop that program, or give %s other addresses in %s."
             .formatted(self.name(), clusterOption.configFile()));
     if (isLocal()) {
-      LocalCertificates.createMissing(
+      // Only its own, or nodes that start together would write the same files.
+      CertificateFolder.createLocal(
           cluster, () -> List.of(CertificateNames.of(cluster, self.name())));
     }
     PrivateDirectory.create(self.directory());
-    Preflight.diskHasRoom(self.directory());
+    Preflight.requireDiskSpace(self.directory());
     StopSignals signals =
         ServerStart.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
@@ -190,8 +184,8 @@ public final class NodeCommand implements Callable<Integer> {
                   self.grpc().listen(),
                   self.http().listen(),
                   ProcessHandle.current().pid()));
-      sayWhatIsNext(self);
-      sayWhatItWaitsFor(lost);
+      printJoinAdvice(self);
+      printLostGroups(lost);
       while (!signals.awaitOr(instance.toldToBegin())) {
         instance.shutdown(STOP_MILLIS);
         instance = start(cluster, self, resources);
@@ -209,16 +203,14 @@ public final class NodeCommand implements Callable<Integer> {
 
   private NodeInstance start(
       ClusterConfig cluster, ClusterConfig.Node self, NodeResources resources) throws IOException {
-    return NodeInstance.start(
-        cluster, self, resources, chaos, new ProcessEnd(self.name(), System.err));
+    return new NodeInstance(cluster, self, resources, chaos, new ProcessEnd(self.name()));
   }
 
-  private void sayWhatItWaitsFor(List<ClusterConfig.Group> lost) {
+  private void printLostGroups(List<ClusterConfig.Group> lost) {
     if (!lost.isEmpty()) {
       terminal.line(
           "It holds nothing of %s and waits for the other members, who send it the data."
-              .formatted(
-                  lost.stream().map(ClusterConfig.Group::name).collect(Collectors.joining(", "))));
+              .formatted(ClusterConfig.Group.names(lost, ", ")));
       terminal.line(
           "Is the whole cluster new? Then start its other nodes too, and run once:"
               + " flotilla init"
@@ -231,7 +223,7 @@ public final class NodeCommand implements Callable<Integer> {
     return clusterOption.file().isEmpty();
   }
 
-  private void sayWhatIsNext(ClusterConfig.Node self) {
+  private void printJoinAdvice(ClusterConfig.Node self) {
     for (String group : join) {
       terminal.line("It waits to be added to " + group + ". In another terminal:");
       terminal.line(
@@ -247,8 +239,7 @@ public final class NodeCommand implements Callable<Integer> {
         .node(wanted)
         .or(() -> cluster.node("n" + wanted)) // by its id in a list of peers
         .orElseThrow(() ->
-            new CommandFailure(
-                ExitCode.BAD_CONFIGURATION,
+            CommandFailure.badConfiguration(
                 "%s has no node %s%s."
                     .formatted(clusterOption.configFile(), wanted, DidYouMean.hint(wanted, names)),
                 "It names %s. A new node names the group it is to join: --join GROUP."

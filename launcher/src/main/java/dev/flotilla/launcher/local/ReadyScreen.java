@@ -6,7 +6,6 @@ import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
-import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,7 +38,7 @@ final class ReadyScreen {
    * @param view shows roles; null = unknown
    */
   void print(Terminal terminal, String headline, @Nullable ClusterView view) {
-    table(terminal, view).print(terminal);
+    terminal.line(table(terminal, view).text(terminal));
     terminal.line();
     terminal.line(
         "%s   balancer %s (pid %d)   data %s"
@@ -88,13 +87,13 @@ final class ReadyScreen {
     for (ClusterFile.NodeEntry node : file.nodes()) {
       List<String> groups = groups(node);
       table.row(
-          Cell.of(node.name()),
-          Cell.of(groups.size() > MAX_NAMED ? groups.size() + " groups" : node.group()),
-          Cell.of(node.grpc()),
-          Cell.of(node.http()),
-          Cell.of(node.pid()),
-          Cell.of(node.directory()),
-          view == null ? Cell.of("") : roles(terminal, view, node.id()));
+          node.name(),
+          groups.size() > MAX_NAMED ? groups.size() + " groups" : node.group(),
+          node.grpc(),
+          node.http(),
+          node.pid(),
+          node.directory(),
+          view == null ? "" : roles(terminal, view, node.id()));
     }
     return table;
   }
@@ -103,7 +102,8 @@ final class ReadyScreen {
     return node.group().isEmpty() ? List.of() : List.of(node.group().split(","));
   }
 
-  private static Cell roles(Terminal terminal, ClusterView view, int node) {
+  /** A cell of the table. */
+  private static Object roles(Terminal terminal, ClusterView view, int node) {
     List<ClusterView.State> states =
         view.groups().stream()
             .flatMap(group -> Stream.concat(group.members().stream(), group.others().stream()))
@@ -113,20 +113,15 @@ final class ReadyScreen {
     if (states.size() == 1) {
       return ClusterTable.role(terminal, states.getFirst());
     }
+    Stream<String> names = states.stream().map(state -> state.name().toLowerCase(Locale.ROOT));
     if (states.size() <= MAX_NAMED) {
-      return Cell.of(
-          states.stream()
-              .map(state -> state.name().toLowerCase(Locale.ROOT))
-              .collect(Collectors.joining(",")));
+      return names.collect(Collectors.joining(","));
     }
     Map<String, Long> counts =
-        states.stream()
-            .map(state -> state.name().toLowerCase(Locale.ROOT))
-            .collect(Collectors.groupingBy(role -> role, TreeMap::new, Collectors.counting()));
-    return Cell.of(
-        counts.entrySet().stream()
-            .map(count -> count.getValue() + " " + count.getKey())
-            .collect(Collectors.joining(", ")));
+        names.collect(Collectors.groupingBy(role -> role, TreeMap::new, Collectors.counting()));
+    return counts.entrySet().stream()
+        .map(count -> count.getValue() + " " + count.getKey())
+        .collect(Collectors.joining(", "));
   }
 
   /**

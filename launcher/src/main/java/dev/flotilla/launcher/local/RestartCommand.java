@@ -9,16 +9,14 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.ClusterFile;
-import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
-import dev.flotilla.launcher.config.ClusterYaml;
+import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -30,12 +28,10 @@ import picocli.CommandLine.Option;
     name = "restart",
     description = {
       "Restarts the nodes of flotilla up --processes one after the other, under load.",
-      "Each transfers its leaderships, stops, starts and catches up before the next one is touched."
-          + " No",
+      "Each transfers its leaderships, stops, starts and catches up before the next one is touched. No",
       "request fails. Nothing begins, and nothing goes on, unless every group has all its voters.",
       "",
-      "On machines do the same by hand: docs/deploy.md, Rolling restart. All at once: flotilla stop,"
-          + " then",
+      "On machines do the same by hand: docs/deploy.md, Rolling restart. All at once: flotilla stop, then",
       "flotilla start."
     },
     footer = {
@@ -44,7 +40,7 @@ import picocli.CommandLine.Option;
     })
 public final class RestartCommand implements Callable<Integer> {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
-  private static final long LOOK_MILLIS = 200;
+  private static final long POLL_MILLIS = 200;
 
   /** Entries that a replica may lack when it counts as caught up; writes go on all the time. */
   private static final long MAX_LAG = 1_000;
@@ -60,7 +56,6 @@ public final class RestartCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      defaultValue = "2m",
       converter = DurationConverter.class,
       description = "How long a node may take to catch up. Default: 2m.")
   private Duration timeout = Duration.ofMinutes(2);
@@ -87,16 +82,11 @@ public final class RestartCommand implements Callable<Integer> {
                 CommandFailure.failed(
                     "No cluster runs from " + clusterOption.directory() + ".",
                     "Name its folder with --cluster."));
-    try (ClusterConnection cluster =
-        new ClusterConnection(
-            ClusterYaml.read(
-                new DataDirectory(clusterOption.directory()).configFile(), Overrides.none()),
-            STATUS_TIMEOUT,
-            false)) {
+    ClusterConfig config = clusterOption.config(Overrides.none());
+    try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
       String problem = problem(cluster.look());
       if (!problem.isEmpty()) {
-        throw new CommandFailure(
-            ExitCode.NO_QUORUM, problem + ".", "Nothing was restarted. See flotilla status.");
+        throw CommandFailure.noQuorum(problem + ".", "Nothing was restarted. See flotilla status.");
       }
       LocalCluster nodes = new LocalCluster(clusterOption.directory());
       for (ClusterFile.NodeEntry node : running.nodes()) {
@@ -113,22 +103,18 @@ public final class RestartCommand implements Callable<Integer> {
     try {
       nodes.act(Action.RESTART, node);
     } catch (RefusedException e) {
-      throw new CommandFailure(ExitCode.FAILED, node + ": " + e.getMessage() + ".", "", e);
+      throw CommandFailure.failed(node + ": " + e.getMessage() + ".", "", e);
     }
     terminal.progress("waiting for " + node);
     Thread.sleep(warmUp); // before the check, which must be recent when the next node stops
-    if (!Poller.ofTheClock().until(() -> problem.get().isEmpty(), timeout, LOOK_MILLIS)) {
-      throw new CommandFailure(
-          ExitCode.NO_QUORUM,
-          "%s restarted, but %s.".formatted(node, problem.get()),
+    String left = Poller.SYSTEM.poll(problem, String::isEmpty, timeout, POLL_MILLIS);
+    if (!left.isEmpty()) {
+      throw CommandFailure.noQuorum(
+          "%s restarted, but %s.".formatted(node, left),
           "The other nodes were left alone. See flotilla status and flotilla logs " + node + ".");
     }
-    terminal.line(
-        String.format(
-            Locale.ROOT,
-            "%s restarted and caught up in %.1f s",
-            node,
-            (System.nanoTime() - beganNanos) / 1e9));
+    long millis = (System.nanoTime() - beganNanos) / 1_000_000;
+    terminal.line(node + " restarted and caught up in " + UpCommand.seconds(millis));
   }
 
   /** Why no node may stop now; empty when one may. */

@@ -14,9 +14,8 @@ final class ServerStart {
   private ServerStart() {}
 
   /**
-   * Starts logging, gives requests precedence over the JVM's compiler, warns about variables that
-   * name no key and about a folder open to all, and installs signal handlers. FLOTILLA_LOG_LEVEL
-   * replaces the log level INFO.
+   * Starts logging, warns about variables that name no key and about a folder open to all, and
+   * installs signal handlers. FLOTILLA_LOG_LEVEL replaces the log level INFO.
    *
    * @param directory where the process writes
    * @param log the name of the log

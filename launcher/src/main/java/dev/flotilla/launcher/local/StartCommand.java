@@ -10,7 +10,6 @@ import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Tuning;
 import dev.flotilla.launcher.node.PrivateDirectory;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
@@ -29,7 +28,6 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 @Command(
     name = "start",
@@ -37,8 +35,7 @@ import picocli.CommandLine.Option;
       "Starts a cluster as flotilla up does, in the background.",
       "Waits until it serves. It goes on when the terminal is closed, until flotilla stop.",
       "",
-      "When it runs already, that is said, and the exit code is 0. What it prints is in logs/up.out"
-          + " of",
+      "When it runs already, that is said, and the exit code is 0. What it prints is in logs/up.out of",
       "the data directory; when it does not come up, the end of that is shown."
     },
     footer = {
@@ -55,8 +52,7 @@ public final class StartCommand implements Callable<Integer> {
   /** For a cluster that runs already. */
   private static final Duration RUNNING_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
-  private static final long LOOK_MILLIS = 100;
+  private static final long POLL_MILLIS = 100;
   private static final int LINES_SHOWN = 20;
 
   /** Shown by {@code flotilla logs up}. */
@@ -67,11 +63,6 @@ public final class StartCommand implements Callable<Integer> {
   @Mixin private UpOptions up = new UpOptions();
 
   @Mixin private OutputOption output = new OutputOption();
-
-  @Option(
-      names = "--fresh",
-      description = "Deletes the cluster's data first. There is no way back.")
-  private boolean fresh;
 
   private final Terminal terminal;
   private final Outside outside;
@@ -97,7 +88,7 @@ public final class StartCommand implements Callable<Integer> {
             StartScript.path(),
             StartScript::startDetached,
             RunningLauncher::lockHolder,
-            Poller.ofTheClock()));
+            Poller.SYSTEM));
   }
 
   StartCommand(Terminal terminal, Outside outside) {
@@ -141,15 +132,14 @@ public final class StartCommand implements Callable<Integer> {
   }
 
   private ClusterFile alreadyRunning(RunningLauncher launcher) throws InterruptedException {
-    if (fresh) {
+    if (up.fresh()) {
       throw CommandFailure.failed(
           "The cluster runs (pid " + launcher.pid() + "); its data cannot be deleted.",
           "Stop it first: flotilla stop" + clusterOption.argument());
     }
     String balancer = launcher.file().balancer().http();
-    if (!outside.poller().until(() -> HttpProbe.isReady(balancer), RUNNING_TIMEOUT, LOOK_MILLIS)) {
-      throw new CommandFailure(
-          ExitCode.NO_QUORUM,
+    if (!outside.poller().until(() -> HttpProbe.isReady(balancer), RUNNING_TIMEOUT, POLL_MILLIS)) {
+      throw CommandFailure.noQuorum(
           "The cluster runs (pid " + launcher.pid() + "), but not every group has a leader.",
           "See: flotilla status" + clusterOption.argument());
     }
@@ -159,9 +149,14 @@ public final class StartCommand implements Callable<Integer> {
   private ClusterFile start(LocalLayout layout, DataDirectory directory, Path log)
       throws IOException, InterruptedException {
     String script = StartScript.require(outside.script(), "flotilla start");
-    Preflight.portsAreFree(layout.config("preflight", directory.path(), Tuning.DEFAULT));
-    if (fresh) {
-      clear(directory);
+    Preflight.requireFreePorts(layout.config("preflight", directory.path()));
+    if (up.fresh()) {
+      // Not left to the new process: it would delete the folder that its own output goes to.
+      try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
+        if (UpCommand.clear(directory) && !output.json()) {
+          terminal.line("Deleted the data in " + directory.path());
+        }
+      }
     }
     PrivateDirectory.create(directory.path().resolve("logs"));
     List<String> command = new ArrayList<>(List.of(script));
@@ -171,51 +166,31 @@ public final class StartCommand implements Callable<Integer> {
     return await(process, beganMillis, directory.path(), log);
   }
 
-  /**
-   * Deletes the data before the new process starts, because that process writes its output to a
-   * deleted folder.
-   */
-  private void clear(DataDirectory directory) throws IOException, InterruptedException {
-    try (DirectoryLock _ = directory.lock(LOCK_TIMEOUT)) {
-      // A joined node that still runs needs its files.
-      directory.stored().ifPresent(Preflight::portsAreFree);
-      if (directory.clear() && !output.json()) {
-        terminal.line("Deleted the data in " + directory.path());
-      }
-    }
-  }
-
   private ClusterFile await(Process process, long beganMillis, Path directory, Path log)
       throws IOException, InterruptedException {
     if (!output.json()) {
       terminal.line("Starting in the background, pid " + process.pid() + ". Output: " + log);
     }
-    List<ClusterFile> ready = new ArrayList<>(1);
-    long beganNanos = outside.poller().nanoTime();
-    boolean settled =
-        outside
-            .poller()
-            .until(
-                () -> {
-                  terminal.progress(
-                      "waiting for the cluster, "
-                          + (outside.poller().nanoTime() - beganNanos) / 1_000_000_000L
-                          + " s");
-                  written(directory, process.pid(), beganMillis)
-                      .filter(file -> HttpProbe.isReady(file.balancer().http()))
-                      .ifPresent(ready::add);
-                  return !ready.isEmpty() || !process.isAlive();
-                },
-                READY_TIMEOUT,
-                LOOK_MILLIS);
-    if (!ready.isEmpty()) {
-      return ready.getFirst();
+    Poller poller = outside.poller();
+    long beganNanos = poller.nanoTime();
+    Optional<ClusterFile> ready =
+        poller.poll(
+            () -> {
+              long seconds = (poller.nanoTime() - beganNanos) / 1_000_000_000L;
+              terminal.progress("waiting for the cluster, " + seconds + " s");
+              return written(directory, process.pid(), beganMillis)
+                  .filter(file -> HttpProbe.isReady(file.balancer().http()));
+            },
+            file -> file.isPresent() || !process.isAlive(),
+            READY_TIMEOUT,
+            POLL_MILLIS);
+    if (ready.isPresent()) {
+      return ready.get();
     }
-    if (settled) {
+    if (!process.isAlive()) {
       throw ended(process.exitValue(), log);
     }
-    throw new CommandFailure(
-        ExitCode.NO_QUORUM,
+    throw CommandFailure.noQuorum(
         "The cluster is not ready after %d s; process %d goes on trying."
             .formatted(READY_TIMEOUT.toSeconds(), process.pid()),
         "See: flotilla logs%1$s. To end it: flotilla stop%1$s".formatted(clusterOption.argument()));
@@ -232,7 +207,7 @@ public final class StartCommand implements Callable<Integer> {
   }
 
   private static CommandFailure ended(int status, Path log) throws IOException {
-    StringBuilder message = new StringBuilder("flotilla up ").append(ExitText.of(status));
+    StringBuilder message = new StringBuilder("flotilla up ").append(ExitCode.describe(status));
     message.append(" before the cluster was ready.");
     List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();
     if (!lines.isEmpty()) {

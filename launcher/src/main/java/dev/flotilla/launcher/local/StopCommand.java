@@ -21,11 +21,9 @@ import picocli.CommandLine.Option;
     name = "stop",
     description = {
       "Ends the cluster that runs from a data directory; its data stays.",
-      "It may be one of flotilla start or of flotilla up: it transfers leaderships, flushes and"
-          + " ends.",
+      "It may be one of flotilla start or of flotilla up: it transfers leaderships, flushes and ends.",
       "",
-      "Waits up to 10 seconds and says how long it took. Only a process that holds the directory's"
-          + " lock",
+      "Waits up to 10 seconds and says how long it took. Only a process that holds the directory's lock",
       "is ever signalled. Exit code 0 when nothing runs, 1 when it does not end."
     },
     footer = {
@@ -36,7 +34,7 @@ import picocli.CommandLine.Option;
 public final class StopCommand implements Callable<Integer> {
   private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(5);
-  private static final long LOOK_MILLIS = 50;
+  private static final long POLL_MILLIS = 50;
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
@@ -53,7 +51,7 @@ public final class StopCommand implements Callable<Integer> {
   private final Poller poller;
 
   public StopCommand(Terminal terminal) {
-    this(terminal, RunningLauncher::lockHolder, Poller.ofTheClock());
+    this(terminal, RunningLauncher::lockHolder, Poller.SYSTEM);
   }
 
   StopCommand(Terminal terminal, RunningLauncher.Locks locks, Poller poller) {
@@ -67,7 +65,7 @@ public final class StopCommand implements Callable<Integer> {
     Path directory = clusterOption.directory().toAbsolutePath().normalize();
     Optional<RunningLauncher> running = RunningLauncher.find(directory, locks);
     if (running.isEmpty()) {
-      say(false, false, 0, 0, "Nothing runs from " + directory + ".");
+      output.print(terminal, Json.object("stopped", false), "Nothing runs from " + directory + ".");
       return ExitCode.DONE;
     }
     RunningLauncher launcher = running.get();
@@ -78,11 +76,11 @@ public final class StopCommand implements Callable<Integer> {
           "The system does not let this user end process " + pid + ".",
           "Stop it as the user who started it.");
     }
-    boolean ended = poller.until(launcher::hasEnded, END_TIMEOUT, LOOK_MILLIS);
+    boolean ended = poller.until(launcher::hasEnded, END_TIMEOUT, POLL_MILLIS);
     boolean killed = false;
     if (!ended && kill) {
       killed = launcher.kill();
-      ended = poller.until(launcher::hasEnded, KILL_TIMEOUT, LOOK_MILLIS);
+      ended = poller.until(launcher::hasEnded, KILL_TIMEOUT, POLL_MILLIS);
     }
     long millis = (poller.nanoTime() - beganNanos) / 1_000_000;
     if (!ended) {
@@ -92,28 +90,12 @@ public final class StopCommand implements Callable<Integer> {
               ? "It may hang in the kernel, on a disk that does not answer."
               : "By force: flotilla stop --kill" + clusterOption.argument());
     }
-    say(
-        true,
-        killed,
-        pid,
-        millis,
-        (killed
-                ? "Killed (pid " + pid + ") after "
-                : terminal.green("Stopped") + " (pid " + pid + ") in ")
-            + millis
-            + " ms.");
+    output.print(
+        terminal,
+        Json.object("stopped", true, "pid", pid, "millis", millis, "killed", killed),
+        killed
+            ? "Killed (pid " + pid + ") after " + millis + " ms."
+            : terminal.green("Stopped") + " (pid " + pid + ") in " + millis + " ms.");
     return ExitCode.DONE;
-  }
-
-  private void say(boolean stopped, boolean killed, long pid, long millis, String text) {
-    if (!output.json()) {
-      terminal.line(text);
-      return;
-    }
-    terminal.line(
-        Json.text(
-            stopped
-                ? Json.object("stopped", true, "pid", pid, "millis", millis, "killed", killed)
-                : Json.object("stopped", false)));
   }
 }

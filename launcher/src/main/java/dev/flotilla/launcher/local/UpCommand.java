@@ -1,27 +1,24 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.Version;
+import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.chaos.LocalCluster;
-import dev.flotilla.launcher.cluster.ClusterFileKeeper;
 import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.ExternalProcesses;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.ProcessCluster;
 import dev.flotilla.launcher.cluster.Readiness;
 import dev.flotilla.launcher.cluster.Rehearsal;
 import dev.flotilla.launcher.cluster.RunningCluster;
-import dev.flotilla.launcher.cluster.StartCache;
 import dev.flotilla.launcher.cluster.StartScript;
+import dev.flotilla.launcher.cluster.Supervisor;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.config.Tuning;
 import dev.flotilla.launcher.node.BalancerInstance;
 import dev.flotilla.launcher.node.NodeInstance;
 import dev.flotilla.launcher.node.ProcessEnd;
@@ -39,21 +36,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 @Command(
     name = "up",
     description = {
       "Starts a cluster on this machine: nodes, in groups, and the balancer in front.",
-      "Runs until Ctrl-C, which transfers leaderships, flushes and ends; a second one ends at"
-          + " once."
+      "Runs until Ctrl-C, which transfers leaderships, flushes and ends; a second one ends at once."
     },
     footer = {
       "  flotilla up                         three groups of three nodes, all in one process",
@@ -67,9 +61,6 @@ import picocli.CommandLine.Option;
 public final class UpCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(UpCommand.class);
 
-  /** For a launcher that is stopping, or whose children have just died. */
-  private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
-
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
 
   /** After Ctrl-C the process ends in less than five seconds, including the JVM's exit. */
@@ -82,13 +73,7 @@ public final class UpCommand implements Callable<Integer> {
 
   @Mixin private OutputOption output = new OutputOption();
 
-  @Option(
-      names = "--fresh",
-      description = "Deletes the cluster's data first. There is no way back.")
-  private boolean fresh;
-
   private final Terminal terminal;
-  private final AtomicReference<@Nullable ClusterFileKeeper> keeper = new AtomicReference<>();
 
   public UpCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -100,19 +85,15 @@ public final class UpCommand implements Callable<Integer> {
     LocalLayout layout = options.layout();
     Overrides overrides = options.overrides();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
-    try (DirectoryLock _ = directory.lock(LOCK_TIMEOUT)) {
+    try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
       return run(layout, directory, overrides, beganNanos);
     }
   }
 
   private int run(LocalLayout layout, DataDirectory directory, Overrides overrides, long beganNanos)
       throws IOException, InterruptedException {
-    Preflight.portsAreFree(layout.config("preflight", directory.path(), Tuning.DEFAULT));
-    if (fresh) {
-      // A joined node that still runs needs its files.
-      directory.stored().ifPresent(Preflight::portsAreFree);
-    }
-    if (fresh && directory.clear()) {
+    Preflight.requireFreePorts(layout.config("preflight", directory.path()));
+    if (options.fresh() && clear(directory)) {
       String deleted = "Deleted the data in " + directory.path();
       output.print(terminal, Json.object("message", deleted), deleted);
     }
@@ -120,10 +101,10 @@ public final class UpCommand implements Callable<Integer> {
     String etcdProblem = etcdProblem(wanted);
     ClusterConfig config =
         etcdProblem == null ? wanted : wanted.with(wanted.balancer().withEtcd(null));
-    Preflight.isProtected(config);
-    Preflight.portsAreFree(config);
-    LocalCertificates.createMissing(config, () -> CertificateNames.all(config));
-    Preflight.diskHasRoom(directory.path());
+    Preflight.requireProtected(config);
+    Preflight.requireFreePorts(config);
+    CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
+    Preflight.requireDiskSpace(directory.path());
     StopSignals signals =
         ServerStart.begin(
             terminal,
@@ -140,18 +121,13 @@ public final class UpCommand implements Callable<Integer> {
       terminal.problem(
           "warning: insecure: everybody who reaches the ports reads and changes everything");
     }
-    sayWhatIsMissing(config);
-    RunningCluster cluster = start(config, directory, signals);
-    try (ExternalProcesses external =
-            new ExternalProcesses(directory, config, cluster, external(signals));
-        ClusterFileKeeper file =
-            new ClusterFileKeeper(
-                directory, config, options.processes(), cluster, external, etcdProblem)) {
-      keeper.set(file);
-      file.update();
-      external.start();
-      int code = serve(config, directory, file, cluster, signals, beganNanos);
-      stop(cluster, external);
+    warnOfLostData(config);
+    RunningCluster cluster = start(config, directory);
+    try (Supervisor supervisor =
+        new Supervisor(directory, config, cluster, terminal, signals, etcdProblem)) {
+      supervisor.start();
+      int code = serve(config, directory, supervisor, cluster, signals, beganNanos);
+      stop(cluster, supervisor);
       return code;
     } catch (IOException | InterruptedException | RuntimeException e) {
       cluster.stop(STOP_BUDGET);
@@ -181,7 +157,7 @@ public final class UpCommand implements Callable<Integer> {
    * Warns about nodes that have lost a group's data. They wait for members with data; when none has
    * any, they wait forever.
    */
-  private void sayWhatIsMissing(ClusterConfig config) {
+  private void warnOfLostData(ClusterConfig config) {
     for (ClusterConfig.Group group : config.groups()) {
       List<ClusterConfig.Node> hosts = config.hostsOf(group);
       List<ClusterConfig.Node> without =
@@ -202,8 +178,7 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  private RunningCluster start(ClusterConfig config, DataDirectory directory, StopSignals signals)
-      throws IOException {
+  private RunningCluster start(ClusterConfig config, DataDirectory directory) throws IOException {
     LOG.info("event=up cluster={} processes={}", config.clusterId(), options.processes());
     if (!options.processes()) {
       return JvmCluster.start(
@@ -211,27 +186,25 @@ public final class UpCommand implements Callable<Integer> {
           options.chaos(),
           new BalancerInstance.Operator(
               options.chaos() ? new LocalCluster(directory.path()) : null, options.grafana()),
-          new ProcessEnd("The whole cluster, which shares this process,", System.err));
+          new ProcessEnd("The whole cluster, which shares this process,"));
     }
     String script = StartScript.require(StartScript.path(), "--processes");
     ProcessCluster cluster =
         new ProcessCluster(
             config,
             directory.configFile(),
-            nodeArguments(),
+            options.childArguments(),
             balancerArguments(config),
-            Path.of(script),
-            children(signals));
+            Path.of(script));
     cluster.start();
     return cluster;
   }
 
-  private List<String> nodeArguments() {
-    List<String> arguments = new ArrayList<>(options.setArguments());
-    if (options.chaos()) {
-      arguments.add("--enable-chaos");
-    }
-    return arguments;
+  /** Deletes the data; returns whether there was any. The caller holds the directory's lock. */
+  static boolean clear(DataDirectory directory) throws IOException {
+    // A joined node that still runs needs its files.
+    directory.stored().ifPresent(Preflight::requireFreePorts);
+    return directory.clear();
   }
 
   private List<String> balancerArguments(ClusterConfig config) {
@@ -250,7 +223,7 @@ public final class UpCommand implements Callable<Integer> {
   private int serve(
       ClusterConfig config,
       DataDirectory directory,
-      ClusterFileKeeper file,
+      Supervisor supervisor,
       RunningCluster cluster,
       StopSignals signals,
       long beganNanos)
@@ -264,26 +237,25 @@ public final class UpCommand implements Callable<Integer> {
                     || (cluster instanceof ProcessCluster children && children.anyEnded()),
             terminal::progress);
     if (found.serves()) {
-      directory.begun();
+      directory.markBootstrapped();
       RootToken.createMissing(config).ifPresent(terminal::problem);
       long millis = (System.nanoTime() - beganNanos) / 1_000_000;
-      ReadyScreen screen = new ReadyScreen(file.update(), directory.path());
+      ReadyScreen screen = new ReadyScreen(supervisor.writeFile(), directory.path());
       if (output.json()) {
         terminal.line(Json.text(screen.document(millis)));
       } else {
         screen.print(terminal, terminal.green("Ready") + " in " + seconds(millis), found.view());
-        sayWhatToTry(screen, config);
+        printExamples(screen, config);
       }
       if (Rehearsal.isWanted()) {
         ClusterConfig.Endpoint etcd = config.balancer().etcd();
         new Rehearsal(screen.balancer(), etcd == null ? null : "http://" + etcd.advertise()).run();
         signals.stop("the rehearsal is over");
       } else {
-        StartCache.makeInBackground();
+        StartScript.makeStartCache();
       }
     } else if (!signals.isAsked()) {
-      throw new CommandFailure(
-          ExitCode.NO_QUORUM,
+      throw CommandFailure.noQuorum(
           "Not ready after %d s: %s."
               .formatted(Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds(), found.why()),
           "The machine may be too busy for so many nodes. The logs are in "
@@ -292,7 +264,7 @@ public final class UpCommand implements Callable<Integer> {
     }
     String why = signals.await();
     LOG.info("event=stopping why=\"{}\"", why);
-    if (why.equals(ALL_ENDED)) {
+    if (why.equals(Supervisor.ALL_ENDED)) {
       terminal.problem(
           "error: no process of the cluster is left. The same command starts it again;"
               + " every write that was answered is on the disks.");
@@ -311,7 +283,7 @@ public final class UpCommand implements Callable<Integer> {
     return String.format(Locale.ROOT, "%.1f s", millis / 1e3);
   }
 
-  private void sayWhatToTry(ReadyScreen screen, ClusterConfig config) {
+  private void printExamples(ReadyScreen screen, ClusterConfig config) {
     terminal.line("Try it:");
     for (String request : List.of("SET|greeting|hello", "GET|greeting|", "DELETE|greeting|")) {
       terminal.line(
@@ -329,10 +301,11 @@ public final class UpCommand implements Callable<Integer> {
                         : "Ctrl-C stops the cluster.")));
   }
 
-  private void stop(RunningCluster cluster, ExternalProcesses external) {
+  private void stop(RunningCluster cluster, Supervisor supervisor) {
     long beganNanos = System.nanoTime();
-    // They stop first, because they transfer their leaderships to nodes that still run.
-    boolean orderly = external.stop(STOP_BUDGET.dividedBy(2));
+    // Processes started by hand stop first: they transfer their leaderships to nodes that still
+    // run.
+    boolean orderly = supervisor.stopExternal(STOP_BUDGET.dividedBy(2));
     orderly &= cluster.stop(STOP_BUDGET.minusNanos(System.nanoTime() - beganNanos));
     long millis = (System.nanoTime() - beganNanos) / 1_000_000;
     LOG.info("event=stopped orderly={} millis={}", orderly, millis);
@@ -347,68 +320,10 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  private static final String ALL_ENDED = "every process ended";
-
-  private ExternalProcesses.Listener external(StopSignals signals) {
-    return new ExternalProcesses.Listener() {
-      @Override
-      public void started(String name, long pid) {
-        LOG.info("event=process-found name={} pid={}", name, pid);
-        terminal.line(terminal.green(name + " runs") + ", pid " + pid);
-        updateFile();
-      }
-
-      @Override
-      public void ended(String name, long pid) {
-        LOG.warn("event=process-ended name={} pid={}", name, pid);
-        terminal.problem(
-            terminal.red(name + " (pid " + pid + ") ended")
-                + (name.equals(RunningCluster.BALANCER)
-                    ? ""
-                    : ". Start it again with: flotilla node " + name));
-        updateFile();
-        stopWhenAllEnded(signals);
-      }
-    };
-  }
-
-  private ProcessCluster.Listener children(StopSignals signals) {
-    return (name, pid, exitCode, log, command) -> {
-      LOG.warn("event=child-ended name={} pid={} exit={}", name, pid, exitCode);
-      terminal.problem(
-          "%s. Its log: %s%n  start it again with: %s"
-              .formatted(
-                  terminal.red(name + " (pid " + pid + ") " + ExitText.of(exitCode)),
-                  log,
-                  command));
-      updateFile();
-      stopWhenAllEnded(signals);
-    };
-  }
-
-  private void stopWhenAllEnded(StopSignals signals) {
-    ClusterFileKeeper file = keeper.get();
-    if (options.processes() && file != null && file.isEveryProcessDown()) {
-      signals.stop(ALL_ENDED);
-    }
-  }
-
-  private void updateFile() {
-    ClusterFileKeeper file = keeper.get();
-    if (file == null) {
-      return;
-    }
-    try {
-      file.update();
-    } catch (IOException e) {
-      LOG.warn("event=cluster-file-not-written", e);
-      terminal.problem("warning: cluster.json could not be written: " + e.getMessage());
-    }
-  }
-
-  private static String shape(ClusterConfig config) {
-    List<ClusterConfig.Group> groups = config.groups(GroupKind.KV);
-    return "%d nodes in %d Raft group%s, and a balancer"
-        .formatted(config.nodes().size(), groups.size(), groups.size() == 1 ? "" : "s");
+  /** As in {@code 9 nodes in 5 Raft groups, and a balancer}; etcd and meta are groups too. */
+  static String shape(ClusterConfig config) {
+    int nodes = config.nodes().size();
+    return "%d node%s in %d Raft groups, and a balancer"
+        .formatted(nodes, nodes == 1 ? "" : "s", config.groups().size());
   }
 }

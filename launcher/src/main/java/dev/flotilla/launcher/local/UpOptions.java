@@ -25,9 +25,13 @@ public final class UpOptions {
   @Mixin private SetOption set = new SetOption();
 
   @Option(
+      names = "--fresh",
+      description = "Deletes the cluster's data first. There is no way back.")
+  private boolean fresh;
+
+  @Option(
       names = "--base-port",
       paramLabel = "PORT",
-      defaultValue = "8080",
       description =
           "The balancer's port; the nodes' HTTP ports follow it (8081..), their gRPC ports (7001..) and etcd's (2379) shift by the same amount. Default: 8080.")
   private int basePort = LocalLayout.BALANCER_PORT;
@@ -35,17 +39,12 @@ public final class UpOptions {
   @Option(names = "--processes", description = "A process for each node and for the balancer.")
   private boolean processes;
 
-  @Option(
-      names = "--groups",
-      paramLabel = "N",
-      defaultValue = "3",
-      description = "How many groups. Default: 3.")
+  @Option(names = "--groups", paramLabel = "N", description = "How many groups. Default: 3.")
   private int groups = 3;
 
   @Option(
       names = "--nodes-per-group",
       paramLabel = "N",
-      defaultValue = "3",
       description = "How many nodes in each. Default: 3.")
   private int nodesPerGroup = 3;
 
@@ -84,9 +83,17 @@ public final class UpOptions {
     return set.overrides();
   }
 
-  /** The {@code --set} options, as arguments for another process. */
-  List<String> setArguments() {
-    return set.arguments();
+  /** The options that every child process gets. */
+  List<String> childArguments() {
+    List<String> arguments = new ArrayList<>(set.arguments());
+    if (chaos) {
+      arguments.add("--enable-chaos");
+    }
+    return arguments;
+  }
+
+  boolean fresh() {
+    return fresh;
   }
 
   boolean processes() {

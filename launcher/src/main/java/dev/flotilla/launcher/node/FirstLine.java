@@ -23,7 +23,7 @@ final class FirstLine extends ByteToMessageDecoder {
    */
   private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
 
-  /** A longer line is no HTTP, and needs leave to be in memory. */
+  /** A longer line is no HTTP, and needs a reservation of memory. */
   private static final int SMALL_BYTES = KvRequest.Get.INLINE_BYTES;
 
   /** What the connection speaks. */
@@ -39,13 +39,13 @@ final class FirstLine extends ByteToMessageDecoder {
     void refused(Channel connection, Map<String, ?> reason);
 
     /** Whether the connection may hold a long line in memory until it closes. */
-    boolean mayHoldMuch(Channel connection);
+    boolean reserveLargeBuffer(Channel connection);
   }
 
   private final int maxBytes;
   private final Listener listener;
   private int searched;
-  private boolean holdsMuch;
+  private boolean reserved;
   private @Nullable Map<String, ?> refusal;
   private boolean done;
 
@@ -63,7 +63,7 @@ final class FirstLine extends ByteToMessageDecoder {
     int end = in.indexOf(in.readerIndex() + searched, in.writerIndex(), (byte) '\n');
     int length = end < 0 ? in.readableBytes() : end - in.readerIndex();
     if (refusal == null && length > SMALL_BYTES) {
-      refusal = objection(context.channel(), length);
+      refusal = checkLength(context.channel(), length);
     }
     if (end >= 0) {
       decide(context, in, length);
@@ -76,12 +76,12 @@ final class FirstLine extends ByteToMessageDecoder {
     }
   }
 
-  private @Nullable Map<String, ?> objection(Channel connection, int length) {
+  private @Nullable Map<String, ?> checkLength(Channel connection, int length) {
     if (length > maxBytes) {
       return LineProtocol.tooLong();
     }
-    holdsMuch = holdsMuch || listener.mayHoldMuch(connection);
-    return holdsMuch ? null : LineProtocol.tooManyRequests();
+    reserved = reserved || listener.reserveLargeBuffer(connection);
+    return reserved ? null : LineProtocol.tooManyRequests();
   }
 
   /** The last line needs no end. */

@@ -23,7 +23,6 @@ import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
@@ -76,9 +75,7 @@ final class HttpPort implements AutoCloseable {
       String method,
       String path,
       String query,
-      HttpHeaders headers,
       SocketAddress remote,
-      SocketAddress local,
       NodeHttpAccess.Caller caller) {}
 
   /**
@@ -207,7 +204,7 @@ final class HttpPort implements AutoCloseable {
         beginAnswer(connection);
         // Text of a large value is not made on the thread that answers, which is the node's.
         commands
-            .answer(line, () -> holdMuch(connection))
+            .answer(line, () -> acquireLarge(connection))
             .thenAcceptAsync(answer -> write(connection, answer), connection.eventLoop());
       }
     }
@@ -218,11 +215,11 @@ final class HttpPort implements AutoCloseable {
     }
 
     @Override
-    public boolean mayHoldMuch(Channel connection) {
-      return access.caller(connection).mayCommand() && holdMuch(connection);
+    public boolean reserveLargeBuffer(Channel connection) {
+      return access.caller(connection).mayCommand() && acquireLarge(connection);
     }
 
-    private boolean holdMuch(Channel connection) {
+    private boolean acquireLarge(Channel connection) {
       boolean may = large.tryAcquire();
       if (may) {
         connection.closeFuture().addListener(closed -> large.release());
@@ -244,7 +241,7 @@ final class HttpPort implements AutoCloseable {
   }
 
   /** Health probes, which must be answered whatever else the port has to do. */
-  private static boolean isProbe(String path) {
+  static boolean isProbe(String path) {
     return path.equals("/livez") || path.equals("/readyz");
   }
 
@@ -293,9 +290,7 @@ final class HttpPort implements AutoCloseable {
               message.method().name(),
               target[0],
               target.length == 1 ? "" : target[1].replace("%2C", ","),
-              message.headers().copy(),
               connection.remoteAddress(),
-              connection.localAddress(),
               access.caller(connection));
       beginAnswer(connection);
       workers.execute(() -> write(connection, pages.apply(request)));

@@ -18,9 +18,9 @@ import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.transport.CurrentMembers;
 import java.io.IOException;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +47,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
       new Backoff(200_000_000L, 30_000_000_000L, new SplittableRandom());
 
   // Guarded by this.
-  private final Set<Integer> due = new LinkedHashSet<>();
+  private final SequencedSet<Integer> due = new LinkedHashSet<>();
 
   /**
    * Groups whose members this node has written, or that changed them under another leader, which
@@ -58,10 +58,10 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
 
   private boolean closed;
 
-  private LayoutPublisher(int self, Layout layout, GroupView meta, RaftNode node, MetaStore store) {
+  private LayoutPublisher(int self, Layout layout, RaftNode node, MetaStore store) {
     this.self = self;
     this.layout = layout;
-    this.meta = meta;
+    this.meta = layout.groups().stream().filter(GroupView::isMeta).findFirst().orElseThrow();
     this.node = node;
     this.store = store;
   }
@@ -70,8 +70,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
    * @param layout of the cluster file, with the group {@code meta}
    */
   static LayoutPublisher start(int self, Layout layout, RaftNode node, MetaStore store) {
-    GroupView meta = layout.groups().stream().filter(GroupView::isMeta).findFirst().orElseThrow();
-    LayoutPublisher publisher = new LayoutPublisher(self, layout, meta, node, store);
+    LayoutPublisher publisher = new LayoutPublisher(self, layout, node, store);
     Thread.ofVirtual().name("n" + self + "-layout").start(publisher::run);
     return publisher;
   }
@@ -91,11 +90,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
 
   private void run() {
     try {
-      while (true) {
-        int group = next();
-        if (group == 0) {
-          break;
-        }
+      for (int group = next(); group != 0; group = next()) {
         if (publish(group)) {
           backoff.reset();
         } else {
@@ -112,13 +107,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
     while (!closed && due.isEmpty()) {
       wait();
     }
-    if (closed) {
-      return 0;
-    }
-    Iterator<Integer> first = due.iterator();
-    int group = first.next();
-    first.remove();
-    return group;
+    return closed ? 0 : due.removeFirst();
   }
 
   private synchronized void pause(int group) throws InterruptedException {

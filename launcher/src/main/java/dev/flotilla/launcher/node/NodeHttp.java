@@ -4,6 +4,8 @@ import dev.flotilla.balancer.http.SiteCheck;
 import dev.flotilla.launcher.chaos.CuttableTransport;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.HostPort;
+import dev.flotilla.launcher.node.HttpPort.Request;
+import dev.flotilla.launcher.node.HttpPort.Response;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -19,7 +21,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -45,15 +46,13 @@ public final class NodeHttp implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
   private final HttpPort server;
-  private final ClusterConfig config;
-  private final ClusterConfig.Node self;
   private final NodeHandler node;
   private final StatusDocuments documents;
   private final Map<String, Route> reads;
   private final Map<String, Route> writes;
 
   private interface Route {
-    HttpPort.Response answer(HttpPort.Request request)
+    Response answer(Request request)
         throws ExecutionException, InterruptedException, TimeoutException;
   }
 
@@ -73,8 +72,6 @@ public final class NodeHttp implements AutoCloseable {
       @Nullable Credentials credentials)
       throws IOException {
     this.node = node;
-    this.config = config;
-    this.self = self;
     this.documents = new StatusDocuments(config, self);
     this.reads =
         Map.of(
@@ -117,20 +114,19 @@ public final class NodeHttp implements AutoCloseable {
     server.close();
   }
 
-  private static HttpPort.Response json(int status, Object document) {
-    return new HttpPort.Response(
-        status, "application/json", Json.MAPPER.writeValueAsString(document) + "\n");
+  private static Response json(int status, Object document) {
+    return new Response(status, "application/json", Json.text(document) + "\n");
   }
 
-  private static HttpPort.Response text(int status, String text) {
-    return new HttpPort.Response(status, "text/plain; charset=utf-8", text + "\n");
+  private static Response text(int status, String text) {
+    return new Response(status, "text/plain; charset=utf-8", text + "\n");
   }
 
-  private static HttpPort.Response problem(int status, String message) {
+  private static Response problem(int status, String message) {
     return json(status, Json.object("status", status, "detail", message));
   }
 
-  private HttpPort.Response handle(HttpPort.Request request) {
+  private Response handle(Request request) {
     try {
       return answer(request);
     } catch (TimeoutException e) {
@@ -144,7 +140,7 @@ public final class NodeHttp implements AutoCloseable {
     }
   }
 
-  private HttpPort.Response answer(HttpPort.Request request)
+  private Response answer(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
     Route write = writes.get(request.path());
     Route route = write == null ? reads.get(request.path()) : write;
@@ -155,31 +151,29 @@ public final class NodeHttp implements AutoCloseable {
     String method = write == null ? "GET" : "POST";
     String asked = request.method();
     if (asked.equals("OPTIONS")) {
-      return new HttpPort.Response(200, "text/plain", "", Map.of("Allow", method));
+      return new Response(200, "text/plain", "", Map.of("Allow", method));
     }
     if (!asked.equals(method) && !(write == null && asked.equals("HEAD"))) {
-      HttpPort.Response wrong = problem(405, request.path() + " takes " + method);
-      return new HttpPort.Response(405, wrong.contentType(), wrong.body(), Map.of("Allow", method));
+      Response wrong = problem(405, request.path() + " takes " + method);
+      return new Response(405, wrong.contentType(), wrong.body(), Map.of("Allow", method));
     }
-    Optional<String> objection = request.caller().objection(request.path(), write != null);
-    if (objection.isPresent()) {
-      boolean isPlain = request.caller() instanceof NodeHttpAccess.Caller.PlainText;
-      return problem(isPlain ? 400 : 403, objection.get());
+    String denial = request.caller().denial(write != null);
+    if (denial != null && !HttpPort.isProbe(request.path())) {
+      return problem(request.caller() == NodeHttpAccess.Caller.PLAIN_TEXT ? 400 : 403, denial);
     }
     return route.answer(request);
   }
 
-  private HttpPort.Response metrics(String meters)
+  private Response metrics(String meters)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return new HttpPort.Response(
-        200, MetricsText.CONTENT_TYPE, MetricsText.of(status(false)) + meters);
+    return new Response(200, MetricsText.CONTENT_TYPE, MetricsText.of(status(false)) + meters);
   }
 
   /**
    * Cuts the node off from the nodes in a query such as {@code from=n2,n3}; without a query, from
    * all nodes.
    */
-  private HttpPort.Response cut(CuttableTransport line, String query) {
+  private Response cut(CuttableTransport line, String query) {
     if (query.isEmpty()) {
       line.cutOff();
       LOG.warn("event=chaos-partition from=everybody");
@@ -194,13 +188,13 @@ public final class NodeHttp implements AutoCloseable {
     return json(200, Map.of("cutOffFrom", query));
   }
 
-  private static HttpPort.Response heal(CuttableTransport line) {
+  private static Response heal(CuttableTransport line) {
     line.heal();
     LOG.warn("event=chaos-heal");
     return json(200, Map.of("cutOffFrom", "nobody"));
   }
 
-  private HttpPort.Response raftStatus(HttpPort.Request request)
+  private Response raftStatus(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
     boolean withHash = request.query().contains("hash=true");
     return json(200, documents.raftStatus(status(withHash), withHash));
@@ -210,8 +204,7 @@ public final class NodeHttp implements AutoCloseable {
    * Ready means that every replica runs, knows a leader, has a vote and serves keys. If a learner
    * counted as ready, a rolling restart would stop the next node too early and lose the quorum.
    */
-  private HttpPort.Response ready()
-      throws ExecutionException, InterruptedException, TimeoutException {
+  private Response ready() throws ExecutionException, InterruptedException, TimeoutException {
     for (ReplicaStatus replica : status(false).getReplicasList()) {
       if (replica.getRole() == Role.ROLE_FAILED) {
         return text(503, replica.getGroupName() + " stopped itself: " + replica.getFailure());
@@ -239,7 +232,7 @@ public final class NodeHttp implements AutoCloseable {
     return text(200, "ok");
   }
 
-  private HttpPort.Response stepDown(HttpPort.Request request)
+  private Response stepDown(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
     TransferLeadershipReply reply =
         AdminAudit.transfer(
@@ -259,8 +252,7 @@ public final class NodeHttp implements AutoCloseable {
 
   private NodeStatus status(boolean withHash)
       throws ExecutionException, InterruptedException, TimeoutException {
-    CompletableFuture<NodeStatus> status = node.status(withHash);
-    return status.get(
-        withHash ? HASH_TIMEOUT_MILLIS : STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    long millis = withHash ? HASH_TIMEOUT_MILLIS : STATUS_TIMEOUT_MILLIS;
+    return node.status(withHash).get(millis, TimeUnit.MILLISECONDS);
   }
 }

@@ -9,7 +9,6 @@ import dev.flotilla.tls.TlsDetector;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -20,10 +19,8 @@ import org.jspecify.annotations.Nullable;
  * machine may change the node, unless the configuration trusts the network.
  */
 final class NodeHttpAccess {
-  private static final Set<String> PROBES = Set.of("/livez", "/readyz");
-  private static final Set<Role> READERS =
-      Set.of(Role.ADMIN, Role.BALANCER, Role.CLIENT, Role.MONITOR, Role.NODE);
-  private static final Set<Role> COMMANDERS = Set.of(Role.ADMIN, Role.CLIENT);
+  private static final Set<Role> READERS = Set.of(Role.BALANCER, Role.MONITOR, Role.NODE);
+  private static final String NEEDS_ADMIN = "this needs a certificate of the role admin";
 
   private final ClusterConfig config;
   private final @Nullable Credentials credentials;
@@ -45,81 +42,60 @@ final class NodeHttpAccess {
   /** The other end, once it has sent something. Call it on the event loop. */
   Caller caller(Channel connection) {
     if (credentials == null) {
-      return new Caller.Address(
+      boolean isTrusted =
           config.adminFromAnywhere()
-              || LocalCaller.isLocal(connection.remoteAddress(), connection.localAddress()));
+              || LocalCaller.isLocal(connection.remoteAddress(), connection.localAddress());
+      return isTrusted ? Caller.ADMIN : Caller.REMOTE;
     }
     SSLSession session = TlsDetector.session(connection);
-    if (session != null && credentials.isRevoked(session)) {
-      return new Caller.Certificate(List.of());
+    if (session == null) {
+      return Caller.PLAIN_TEXT;
     }
-    return session == null
-        ? new Caller.PlainText()
-        : new Caller.Certificate(
-            CertificateIdentity.of(session).stream()
-                .filter(identity -> identity.cluster().equals(config.clusterId()))
-                .map(CertificateIdentity::role)
-                .toList());
+    if (credentials.isRevoked(session)) {
+      return Caller.ANONYMOUS;
+    }
+    List<Role> roles =
+        CertificateIdentity.of(session).stream()
+            .filter(identity -> identity.cluster().equals(config.clusterId()))
+            .map(CertificateIdentity::role)
+            .toList();
+    if (roles.contains(Role.ADMIN)) {
+      return Caller.ADMIN;
+    }
+    if (roles.contains(Role.CLIENT)) {
+      return Caller.CLIENT;
+    }
+    return roles.stream().anyMatch(READERS::contains) ? Caller.READER : Caller.ANONYMOUS;
   }
 
-  sealed interface Caller {
-    /**
-     * Why a request is refused; empty when it is not.
-     *
-     * @param changes whether it changes something
-     */
-    Optional<String> objection(String path, boolean changes);
+  enum Caller {
+    ADMIN,
+    /** On another machine, at a port without TLS. */
+    REMOTE,
+    CLIENT,
+    READER,
+    /** Without a valid certificate that this port accepts. */
+    ANONYMOUS,
+    /** Without TLS, at a port with TLS. */
+    PLAIN_TEXT;
+
+    /** Why a request that reads, or changes something, is refused; null when it is allowed. */
+    @Nullable String denial(boolean changes) {
+      return switch (this) {
+        case ADMIN -> null;
+        case REMOTE ->
+            changes
+                ? "call from the node's own machine, or set admin: any in its cluster file"
+                : null;
+        case CLIENT, READER -> changes ? NEEDS_ADMIN : null;
+        case ANONYMOUS -> changes ? NEEDS_ADMIN : "this needs a client certificate of this cluster";
+        case PLAIN_TEXT -> "this port speaks https";
+      };
+    }
 
     /** Whether lines of text are executed, which read and write keys. */
-    boolean mayCommand();
-
-    /** At a port without TLS. */
-    record Address(boolean mayChange) implements Caller {
-      @Override
-      public Optional<String> objection(String path, boolean changes) {
-        return changes && !mayChange
-            ? Optional.of("call from the node's own machine, or set admin: any in its cluster file")
-            : Optional.empty();
-      }
-
-      @Override
-      public boolean mayCommand() {
-        return true;
-      }
-    }
-
-    /** At a port with TLS. */
-    record PlainText() implements Caller {
-      @Override
-      public Optional<String> objection(String path, boolean changes) {
-        return PROBES.contains(path) ? Optional.empty() : Optional.of("this port speaks https");
-      }
-
-      @Override
-      public boolean mayCommand() {
-        return false;
-      }
-    }
-
-    /**
-     * @param roles empty when there is no certificate, or one of another cluster
-     */
-    record Certificate(List<Role> roles) implements Caller {
-      @Override
-      public Optional<String> objection(String path, boolean changes) {
-        Set<Role> allowed = changes ? Set.of(Role.ADMIN) : READERS;
-        return PROBES.contains(path) || roles.stream().anyMatch(allowed::contains)
-            ? Optional.empty()
-            : Optional.of(
-                changes
-                    ? "this needs a certificate of the role admin"
-                    : "this needs a client certificate of this cluster");
-      }
-
-      @Override
-      public boolean mayCommand() {
-        return roles.stream().anyMatch(COMMANDERS::contains);
-      }
+    boolean mayCommand() {
+      return this == ADMIN || this == REMOTE || this == CLIENT;
     }
   }
 }

@@ -42,7 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,45 +67,27 @@ public final class NodeInstance {
   private final LayoutPublisher publisher;
   private final @Nullable Credentials credentials;
 
-  private NodeInstance(
-      ClusterConfig.Node self,
-      DirectoryLock lock,
-      RaftNode node,
-      NodeServer server,
-      NodeHttp http,
-      MetaConnection meta,
-      LayoutPublisher publisher,
-      @Nullable Credentials credentials) {
-    this.self = self;
-    this.lock = lock;
-    this.node = node;
-    this.server = server;
-    this.http = http;
-    this.meta = meta;
-    this.publisher = publisher;
-    this.credentials = credentials;
-  }
-
   /**
    * Recovers the node and serves.
    *
    * @param chaos whether the node can be cut off from others through its HTTP port
    * @throws CommandFailure with exit code 70 when its disk is damaged or belongs to another node
    */
-  public static NodeInstance start(
+  public NodeInstance(
       ClusterConfig config,
       ClusterConfig.Node self,
       NodeResources shared,
       boolean chaos,
       FatalHandler fatal)
       throws IOException {
+    this.self = self;
     try (Undo undo = new Undo()) {
-      Credentials credentials = ProcessCredentials.load(config, self.name());
+      credentials = ProcessCredentials.load(config, self.name());
       if (credentials != null) {
         undo.add(credentials);
       }
       Network network = shared.network().with(credentials);
-      DirectoryLock lock = undo.add(lock(self));
+      lock = undo.add(lock(self));
       NioDisk disk = new NioDisk(self.directory());
       RandomStreams random = new SystemStreams();
       NodeIdentityFile identity = identity(config, self, disk, random);
@@ -115,26 +97,28 @@ public final class NodeInstance {
       CuttableTransport cuttable = chaos ? new CuttableTransport(transport) : null;
       Layout layout = RingSlots.layout(config);
       StateMachines stateMachines = new StateMachines(config, shared, disk);
-      RaftNode node =
-          recovered(
-              self,
-              options(config, self),
-              new NodeEnvironment(
-                  new SystemClock(), disk, cuttable == null ? transport : cuttable, random),
-              hostedBy(config, self).stream()
-                  .map(group ->
-                      new ReplicaSpec(
-                          group.id(),
-                          group.name(),
-                          founders(group, self),
-                          config.bootstrap(),
-                          config.tuning().maxCommandBytes(group.kind()),
-                          stateMachines.of(group)))
-                  .toList(),
-              fatal);
-      undo.add(node);
-      MetaConnection meta = undo.add(new MetaConnection(layout, network));
-      NodeServer server =
+      List<ClusterConfig.Group> hosted = hostedBy(config, self);
+      List<ReplicaSpec> replicas =
+          hosted.stream()
+              .map(group ->
+                  new ReplicaSpec(
+                      group.id(),
+                      group.name(),
+                      initialVoters(group, self),
+                      config.bootstrap(),
+                      config.tuning().maxCommandBytes(group.kind()),
+                      stateMachines.of(group)))
+              .toList();
+      NodeEnvironment env =
+          new NodeEnvironment(
+              new SystemClock(), disk, cuttable == null ? transport : cuttable, random);
+      try {
+        node = undo.add(RaftNode.start(options(config, self), env, replicas, fatal));
+      } catch (IOException | UncheckedIOException | StateStorageException e) {
+        throw refused(self, e);
+      }
+      meta = undo.add(new MetaConnection(layout, network));
+      server =
           undo.add(
               NodeServer.start(
                   new NodeAddress(self.grpc().listen().host(), self.grpc().listen().port()),
@@ -149,19 +133,11 @@ public final class NodeInstance {
       meters.disk(self.directory());
       meters.states(stateMachines.open());
       ProcessMeters.begin();
-      NodeHttp http =
-          undo.add(
-              new NodeHttp(
-                  config,
-                  self,
-                  node.handler(),
-                  () -> meters.scrape() + ProcessMeters.scrape(),
-                  cuttable,
-                  credentials));
-      LayoutPublisher publisher =
-          undo.add(LayoutPublisher.start(self.id(), layout, node, meta.store()));
+      Supplier<String> scrape = () -> meters.scrape() + ProcessMeters.scrape();
+      http = undo.add(new NodeHttp(config, self, node.handler(), scrape, cuttable, credentials));
+      publisher = undo.add(LayoutPublisher.start(self.id(), layout, node, meta.store()));
       node.events().follow(new AuditLog(self.name()).andThen(publisher));
-      node.events().tell(EventKind.EVENT_KIND_STARTED, configuration(config, self));
+      node.events().tell(EventKind.EVENT_KIND_STARTED, configuration(config, self, hosted));
       undo.forget();
       LOG.info(
           "event=node-started node={} grpc={} http={} directory={}",
@@ -169,21 +145,19 @@ public final class NodeInstance {
           self.grpc().listen(),
           self.http().listen(),
           self.directory());
-      return new NodeInstance(self, lock, node, server, http, meta, publisher, credentials);
     }
   }
 
   /** The settings in force, for the audit log. */
-  private static String configuration(ClusterConfig config, ClusterConfig.Node self) {
+  private static String configuration(
+      ClusterConfig config, ClusterConfig.Node self, List<ClusterConfig.Group> hosted) {
     Tuning tuning = config.tuning();
     return ("%s runs %s for %s, bootstrap=%s, heartbeat %d ms, elections after %d to %d ms,"
             + " log of at most %d bytes")
         .formatted(
             self.name(),
             Version.text(),
-            hostedBy(config, self).stream()
-                .map(ClusterConfig.Group::name)
-                .collect(Collectors.joining(" ")),
+            ClusterConfig.Group.names(hosted, " "),
             config.bootstrap(),
             tuning.timings().heartbeat().toMillis(),
             tuning.timings().electionTimeoutMin().toMillis(),
@@ -201,19 +175,6 @@ public final class NodeInstance {
           random.stream("incarnation"),
           NodeRecovery.DATA_FOLDERS);
     } catch (IOException e) {
-      throw refused(self, e);
-    }
-  }
-
-  private static RaftNode recovered(
-      ClusterConfig.Node self,
-      NodeOptions options,
-      NodeEnvironment env,
-      List<ReplicaSpec> replicas,
-      FatalHandler fatal) {
-    try {
-      return RaftNode.start(options, env, replicas, fatal);
-    } catch (IOException | UncheckedIOException | StateStorageException e) {
       throw refused(self, e);
     }
   }
@@ -245,8 +206,7 @@ public final class NodeInstance {
     try {
       return DirectoryLock.acquire(self.directory());
     } catch (DirectoryInUseException e) {
-      throw new CommandFailure(
-          ExitCode.FAILED,
+      throw CommandFailure.failed(
           self.name() + " runs already: pid " + e.holderPid() + " holds " + self.directory() + ".",
           "Stop that one first.",
           e);
@@ -261,11 +221,11 @@ public final class NodeInstance {
     List<ClusterConfig.Group> named = config.groupsOf(self);
     List<ClusterConfig.Group> hosted = new ArrayList<>();
     for (ClusterConfig.Group group : config.groups()) {
-      boolean lived = hasLivedIn(group, self);
-      if (lived && !named.contains(group)) {
+      boolean stored = hasData(group, self);
+      if (stored && !named.contains(group)) {
         LOG.info("event=group-hosted-as-before node={} group={}", self.name(), group.name());
       }
-      if (lived || named.contains(group)) {
+      if (stored || named.contains(group)) {
         hosted.add(group);
       }
     }
@@ -276,7 +236,7 @@ public final class NodeInstance {
    * The initial members in the cluster file. Empty for a node that joins later: it learns the
    * members from the group.
    */
-  private static Membership founders(ClusterConfig.Group group, ClusterConfig.Node self) {
+  private static Membership initialVoters(ClusterConfig.Group group, ClusterConfig.Node self) {
     return group.nodes().contains(self.id())
         ? Membership.ofVoters(new TreeSet<>(group.nodes()))
         : Membership.EMPTY;
@@ -289,11 +249,11 @@ public final class NodeInstance {
   public static List<ClusterConfig.Group> lostBy(ClusterConfig config, ClusterConfig.Node self) {
     return config.groups().stream()
         .filter(group -> !config.bootstrap() && group.nodes().contains(self.id()))
-        .filter(group -> !hasLivedIn(group, self))
+        .filter(group -> !hasData(group, self))
         .toList();
   }
 
-  private static boolean hasLivedIn(ClusterConfig.Group group, ClusterConfig.Node self) {
+  private static boolean hasData(ClusterConfig.Group group, ClusterConfig.Node self) {
     return Files.isDirectory(self.directory().resolve("groups/g" + group.id()));
   }
 

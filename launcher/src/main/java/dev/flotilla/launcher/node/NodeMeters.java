@@ -10,6 +10,7 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.transport.NodeServer;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -20,6 +21,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -111,17 +113,17 @@ final class NodeMeters {
         metrics.walWrittenBytes);
   }
 
-  private void gauge(String name, String help, Supplier<Number> value, String... labels) {
-    Gauge.builder(name, value).description(help).tags(labels).register(registry);
+  private void gauge(String name, String help, Supplier<Number> value, Tag... labels) {
+    Gauge.builder(name, value).description(help).tags(List.of(labels)).register(registry);
   }
 
   /**
    * @param count held weakly, so the caller must keep a reference
    */
-  private void counter(String name, String help, AtomicLong count, String... labels) {
+  private void counter(String name, String help, AtomicLong count, Tag... labels) {
     FunctionCounter.builder(name, count, AtomicLong::doubleValue)
         .description(help)
-        .tags(labels)
+        .tags(List.of(labels))
         .register(registry);
   }
 
@@ -138,31 +140,27 @@ final class NodeMeters {
   /** Registers what each group holds. */
   void states(Map<Integer, StateMachine> machines) {
     machines.forEach((id, machine) -> {
-      String group = groupName.apply(id);
+      Tag group = Tag.of("group", groupName.apply(id));
       gauge(
           "flotilla_kv_keys",
           "Keys stored; expired ones count until they are swept.",
           () -> machine.size().keys(),
-          "group",
           group);
       gauge(
           "flotilla_kv_bytes",
           "Bytes of all keys and values stored, without history and overhead.",
           () -> machine.size().bytes(),
-          "group",
           group);
       if (machine instanceof MvccStateMachine mvcc) {
         gauge(
             "flotilla_mvcc_revision",
             "The newest revision of a group of the kind mvcc.",
             () -> mvcc.stats().revision(),
-            "group",
             group);
         gauge(
             "flotilla_mvcc_compacted_revision",
             "The oldest revision that can be read from a group of the kind mvcc.",
             () -> mvcc.stats().compactRevision(),
-            "group",
             group);
       }
     });
@@ -176,8 +174,7 @@ final class NodeMeters {
                 "flotilla_node_calls_refused",
                 "gRPC calls ended with an error: no message, too large, unknown.",
                 count,
-                "code",
-                code.name().toLowerCase(Locale.ROOT)));
+                Tag.of("code", code.name().toLowerCase(Locale.ROOT))));
     FunctionCounter.builder(
             "flotilla_node_connections_refused", network, Network::refusedConnections)
         .description("gRPC connections closed by the process because too many were open.")
@@ -201,47 +198,38 @@ final class NodeMeters {
   }
 
   private void group(int id, GroupMetrics of) {
-    String group = groupName.apply(id);
-    counter("flotilla_raft_heartbeats_sent", "Heartbeats sent.", of.heartbeatsSent, "group", group);
-    counter(
-        "flotilla_raft_heartbeats_acked",
-        "Answers to heartbeats.",
-        of.heartbeatsAcked,
-        "group",
-        group);
+    Tag group = Tag.of("group", groupName.apply(id));
+    counter("flotilla_raft_heartbeats_sent", "Heartbeats sent.", of.heartbeatsSent, group);
+    counter("flotilla_raft_heartbeats_acked", "Answers to heartbeats.", of.heartbeatsAcked, group);
     proposals(group, "applied", of.proposalsApplied);
     proposals(group, "not_applied", of.proposalsNotApplied);
     proposals(group, "unknown", of.proposalsUnknown);
-    counter("flotilla_raft_reads", "Queries answered.", of.reads, "group", group);
+    counter("flotilla_raft_reads", "Queries answered.", of.reads, group);
     counter(
         "flotilla_raft_snapshot_taken",
         "Checkpoints taken to send as snapshots.",
         of.snapshotsTaken,
-        "group",
         group);
     counter(
         "flotilla_raft_snapshot_failed",
         "Snapshots that could not be sent.",
         of.snapshotsFailed,
-        "group",
         group);
     gauge(
         "flotilla_raft_proposals_pending",
         "Requests accepted and not answered yet.",
         of::pendingRequests,
-        "group",
         group);
     gauge(
         "flotilla_raft_waits_for_room",
         "Whether committed entries wait for disk space.",
         () -> of.waitsForRoom.get() ? 1 : 0,
-        "group",
         group);
   }
 
-  private void proposals(String group, String outcome, AtomicLong count) {
+  private void proposals(Tag group, String outcome, AtomicLong count) {
     counter(
-        "flotilla_raft_proposals", "Commands answered.", count, "group", group, "outcome", outcome);
+        "flotilla_raft_proposals", "Commands answered.", count, group, Tag.of("outcome", outcome));
   }
 
   private void groupTimer(String name, String help, Function<GroupMetrics, DurationStat> timerOf) {
@@ -267,18 +255,14 @@ final class NodeMeters {
   private static HistogramDataPointSnapshot point(Labels labels, DurationStat stat) {
     ClassicHistogramBuckets.Builder buckets = ClassicHistogramBuckets.builder();
     long count = 0;
-    for (int power = 0; power < FIRST_POWER; power++) {
+    for (int power = 0; power < Long.SIZE; power++) {
+      if (power >= FIRST_POWER && power <= LAST_POWER) {
+        buckets.bucket((1L << power) / NANOS_PER_SECOND, count);
+        count = 0;
+      }
       count += stat.inBucket(power);
     }
-    buckets.bucket((1L << FIRST_POWER) / NANOS_PER_SECOND, count);
-    for (int power = FIRST_POWER; power < LAST_POWER; power++) {
-      buckets.bucket((2L << power) / NANOS_PER_SECOND, stat.inBucket(power));
-    }
-    long longer = 0;
-    for (int power = LAST_POWER; power < Long.SIZE; power++) {
-      longer += stat.inBucket(power);
-    }
-    buckets.bucket(Double.POSITIVE_INFINITY, longer);
+    buckets.bucket(Double.POSITIVE_INFINITY, count);
     return HistogramDataPointSnapshot.builder()
         .labels(labels)
         .classicHistogramBuckets(buckets.build())

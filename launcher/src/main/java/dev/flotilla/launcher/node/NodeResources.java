@@ -16,18 +16,18 @@ import java.util.concurrent.TimeUnit;
  * Resources that the nodes of one process share: event loops, and the state engines' memory and
  * threads. Close it after the last node.
  *
- * @param drains runs the background flushes of the replicas' write-back caches
- * @param recordBytes heap limit for each replica's write-back cache
+ * @param flushes runs the background flushes of the replicas' write-back caches
+ * @param cacheBytes heap limit for each replica's write-back cache
  */
 public record NodeResources(
-    Network network, RocksDbResources engines, ExecutorService drains, int recordBytes)
+    Network network, RocksDbResources engines, ExecutorService flushes, int cacheBytes)
     implements AutoCloseable {
 
   /** The write-back caches of all replicas together may take this fraction of the heap. */
   private static final int HEAP_PART = 4;
 
-  private static final int MIN_RECORD_BYTES = 256 << 10;
-  private static final int MAX_RECORD_BYTES = 256 << 20;
+  private static final int MIN_CACHE_BYTES = 256 << 10;
+  private static final int MAX_CACHE_BYTES = 256 << 20;
 
   /**
    * @param nodes in this process. Each needs one event loop, but more loops than processors have no
@@ -45,16 +45,16 @@ public record NodeResources(
     // Netty unpacks its transport there too; it uses a slower one when it cannot.
     System.setProperty("io.netty.native.workdir", RocksDbLibrary.load(folders).toString());
     int threads = Math.min(nodes, Math.max(1, Runtime.getRuntime().availableProcessors()));
-    long recordBytes = Runtime.getRuntime().maxMemory() / HEAP_PART / Math.max(1, replicas);
+    long cacheBytes = Runtime.getRuntime().maxMemory() / HEAP_PART / Math.max(1, replicas);
     return new NodeResources(
         new Network(threads),
         new RocksDbResources(),
-        drains(Math.max(1, replicas)),
-        Math.clamp(recordBytes, MIN_RECORD_BYTES, MAX_RECORD_BYTES));
+        flushes(Math.max(1, replicas)),
+        Math.clamp(cacheBytes, MIN_CACHE_BYTES, MAX_CACHE_BYTES));
   }
 
   /** A replica has at most one flush pending, so the queue has room for all of them. */
-  private static ExecutorService drains(int replicas) {
+  private static ExecutorService flushes(int replicas) {
     return new ThreadPoolExecutor(
         1,
         1,
@@ -68,7 +68,7 @@ public record NodeResources(
   @Override
   public void close() {
     network.close();
-    drains.close();
+    flushes.close();
     engines.close();
   }
 }

@@ -1,7 +1,6 @@
 package dev.flotilla.launcher.node;
 
 import dev.flotilla.raft.FatalHandler;
-import java.io.PrintStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,24 +14,22 @@ public final class ProcessEnd implements FatalHandler {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessEnd.class);
 
   private final String what;
-  private final PrintStream err;
 
   /**
    * @param what subject of the message: what ends with the process
    */
-  public ProcessEnd(String what, PrintStream err) {
+  public ProcessEnd(String what) {
     this.what = what;
-    this.err = err;
   }
 
   @Override
   public void fatal(int exitCode, String reason, Throwable cause) {
     try {
       LOG.error("event=fatal exit={} reason=\"{}\"", exitCode, reason, cause);
-      err.println("error: " + reason);
-      err.println(
+      System.err.println("error: " + reason);
+      System.err.println(
           "       " + what + " ends with exit code " + exitCode + "; the log has the details.");
-      err.flush();
+      System.err.flush();
       LogFiles.stop();
     } finally {
       Runtime.getRuntime().halt(exitCode);

@@ -39,8 +39,7 @@ public final class RingSlots {
                     group.name(),
                     group.kind(),
                     config.hostsOf(group).stream()
-                        .map(node ->
-                            new GroupView.Member(node.id(), node.grpc().advertise().toString()))
+                        .map(node -> new GroupView.Member(node.id(), node.grpcAddress()))
                         .toList()))
             .toList());
   }

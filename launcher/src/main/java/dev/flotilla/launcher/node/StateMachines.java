@@ -66,8 +66,8 @@ final class StateMachines {
   private KvEngine engine(String directory, int scannedPrefix) {
     return new WriteBackEngine(
         new RocksDbEngine(disk.root(), directory, shared.engines()),
-        shared.drains(),
-        shared.recordBytes(),
+        shared.flushes(),
+        shared.cacheBytes(),
         scannedPrefix);
   }
 

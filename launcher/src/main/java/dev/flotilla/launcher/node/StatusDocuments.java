@@ -41,11 +41,7 @@ public final class StatusDocuments {
             "id", status.getNode(),
             "cluster", config.clusterId(),
             "pid", ProcessHandle.current().pid());
-    if (!replicas.isEmpty()) {
-      document.putAll(replicas.getFirst());
-    }
-    document.put("groups", replicas);
-    return document;
+    return withGroups(document, replicas);
   }
 
   private Map<String, @Nullable Object> replica(ReplicaStatus replica, boolean withHash) {
@@ -118,8 +114,11 @@ public final class StatusDocuments {
                     "changing", !replica.getMembershipSettled(),
                     "members", replica.getMembersList().stream().map(this::member).toList()))
             .toList();
-    Map<String, @Nullable Object> document =
-        Json.object("cluster", config.clusterId(), "node", self.name());
+    return withGroups(Json.object("cluster", config.clusterId(), "node", self.name()), groups);
+  }
+
+  private static Map<String, @Nullable Object> withGroups(
+      Map<String, @Nullable Object> document, List<Map<String, @Nullable Object>> groups) {
     if (!groups.isEmpty()) {
       document.putAll(groups.getFirst());
     }
@@ -144,7 +143,7 @@ public final class StatusDocuments {
   }
 
   /** {@code POST /step-down}: the result for each group. */
-  Map<String, @Nullable Object> transfers(TransferLeadershipReply reply) {
+  public Map<String, @Nullable Object> transfers(TransferLeadershipReply reply) {
     return Json.object(
         "node",
         self.name(),

@@ -2,8 +2,6 @@ package dev.flotilla.launcher.options;
 
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 public final class OutputOption {
@@ -15,7 +13,6 @@ public final class OutputOption {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      defaultValue = "text",
       description = "How to print: text or json (one document a line). Default: text.")
   private Format format = Format.text;
 
@@ -24,8 +21,7 @@ public final class OutputOption {
   }
 
   /** Prints the document for {@code -o json}, else the text. */
-  public void print(
-      Terminal terminal, Map<String, ? extends @Nullable Object> document, String... text) {
+  public void print(Terminal terminal, Object document, String... text) {
     terminal.line(json() ? Json.text(document) : String.join(System.lineSeparator(), text));
   }
 }

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.options;
 import dev.flotilla.launcher.config.Overrides;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 public final class SetOption {
@@ -33,11 +34,6 @@ public final class SetOption {
 
   /** The flags as arguments for a child process. */
   public List<String> arguments() {
-    List<String> arguments = new ArrayList<>();
-    for (String set : all()) {
-      arguments.add("--set");
-      arguments.add(set);
-    }
-    return arguments;
+    return all().stream().flatMap(set -> Stream.of("--set", set)).toList();
   }
 }

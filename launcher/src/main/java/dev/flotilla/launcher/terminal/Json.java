@@ -2,8 +2,11 @@ package dev.flotilla.launcher.terminal;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** JSON documents as {@code -o json} prints them: one per line, with keys in the order given. */
 public final class Json {
@@ -22,7 +25,18 @@ public final class Json {
     return object;
   }
 
-  public static String text(Map<String, ? extends @Nullable Object> object) {
-    return MAPPER.writeValueAsString(object);
+  public static String text(Object document) {
+    return MAPPER.writeValueAsString(document);
+  }
+
+  /** Empty when the bytes are no JSON object. */
+  public static Optional<ObjectNode> parseObject(byte[] bytes) {
+    try {
+      return MAPPER.readTree(bytes) instanceof ObjectNode object
+          ? Optional.of(object)
+          : Optional.empty();
+    } catch (JacksonException e) {
+      return Optional.empty();
+    }
   }
 }

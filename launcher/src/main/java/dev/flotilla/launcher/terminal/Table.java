@@ -2,21 +2,15 @@ package dev.flotilla.launcher.terminal;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A text table whose columns are as wide as their widest cell. */
 public final class Table {
   /** A cell's text and its colour. The colour does not count towards the width. */
-  public record Cell(String text, UnaryOperator<String> style) {
-    public static Cell of(String text) {
-      return new Cell(text, UnaryOperator.identity());
-    }
-
-    public static Cell of(long number) {
-      return of(Long.toString(number));
-    }
-  }
+  public record Cell(String text, UnaryOperator<String> style) {}
 
   private static final String GAP = "  ";
 
@@ -35,17 +29,24 @@ public final class Table {
     }
   }
 
-  public Table row(Cell... cells) {
+  /** A value that is no {@link Cell} is shown as plain text; null as nothing. */
+  public Table row(@Nullable Object... cells) {
     if (cells.length != headings.size()) {
       throw new IllegalArgumentException(
           cells.length + " cells for " + headings.size() + " columns");
     }
-    rows.add(List.of(cells));
+    List<Cell> row = new ArrayList<>();
+    for (Object value : cells) {
+      String text = Objects.toString(value, "");
+      row.add(value instanceof Cell cell ? cell : new Cell(text, UnaryOperator.identity()));
+    }
+    rows.add(row);
     return this;
   }
 
-  public void print(Terminal terminal) {
-    lines(terminal::dim).forEach(terminal::line);
+  /** The lines as one text, without a final line end. */
+  public String text(Terminal terminal) {
+    return String.join(System.lineSeparator(), lines(terminal::dim));
   }
 
   /** The lines, headings first, without trailing blanks. */

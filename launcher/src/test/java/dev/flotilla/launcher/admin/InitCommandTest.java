@@ -112,7 +112,7 @@ class InitCommandTest {
 
   private NodeInstance instance(String name) {
     try {
-      return NodeInstance.start(
+      return new NodeInstance(
           config,
           config.node(name).orElseThrow(),
           resources,

@@ -86,7 +86,7 @@ class DataDirectoryTest {
             first.balancer().withEtcd(null),
             first.security(),
             first.tuning());
-    directory.write(without, Overrides.none());
+    directory.update(Overrides.none(), _ -> without);
     assertThat(prepare(8080, 3, 3)).isEqualTo(without);
   }
 
@@ -108,11 +108,11 @@ class DataDirectoryTest {
   void aClusterIsNewUntilItHasBegun() throws Exception {
     assertThat(prepare(8080, 1, 3).bootstrap()).isTrue();
     assertThat(prepare(9080, 1, 3).bootstrap()).as("not ready yet").isTrue();
-    directory.begun();
+    directory.markBootstrapped();
     ClusterConfig later = prepare(8080, 1, 3);
     assertThat(later.bootstrap()).isFalse();
     assertThat(Files.readString(directory.configFile())).doesNotContain("bootstrap");
-    directory.begun();
+    directory.markBootstrapped();
     assertThat(directory.stored()).contains(later);
   }
 

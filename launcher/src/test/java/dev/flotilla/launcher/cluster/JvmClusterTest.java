@@ -7,7 +7,6 @@ import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.config.Tuning;
 import dev.flotilla.launcher.data.KvClient;
 import dev.flotilla.launcher.node.BalancerInstance;
 import java.io.IOException;
@@ -150,7 +149,7 @@ class JvmClusterTest {
 
   @Test
   void nodesEndGroupByGroupOneAfterTheOther() {
-    ClusterConfig config = new LocalLayout(8_080, 3, 3).config("x", temp, Tuning.DEFAULT);
+    ClusterConfig config = new LocalLayout(8_080, 3, 3).config("x", temp);
     assertThat(config.group("etcd").orElseThrow().nodes()).containsExactly(1, 4, 7);
     assertThat(StopOrder.of(config))
         .containsExactly(

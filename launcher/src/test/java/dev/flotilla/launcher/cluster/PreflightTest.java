@@ -9,7 +9,6 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.HostPort;
 import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Tuning;
 import dev.flotilla.raft.env.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,7 +31,7 @@ class PreflightTest {
       int port = socket.getLocalPort();
       assertThatExceptionOfType(CommandFailure.class)
           .isThrownBy(() ->
-              Preflight.portsAreFree(
+              Preflight.requireFreePorts(
                   Map.of("n1 grpc", new HostPort("127.0.0.1", port)), "Choose another."))
           .withMessageStartingWith(
               "A port is taken:\n  port " + port + " (n1 grpc, 127.0.0.1:" + port)
@@ -50,7 +49,7 @@ class PreflightTest {
         ServerSocket two = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThatExceptionOfType(CommandFailure.class)
           .isThrownBy(() ->
-              Preflight.portsAreFree(
+              Preflight.requireFreePorts(
                   Map.of(
                       "a", new HostPort("127.0.0.1", one.getLocalPort()),
                       "b", new HostPort("127.0.0.1", two.getLocalPort())),
@@ -63,20 +62,20 @@ class PreflightTest {
 
   @Test
   void anAddressThatOthersReachNeedsTlsOrConsent() {
-    ClusterConfig open = new LocalLayout(8080, 1, 1).config("c", directory, Tuning.DEFAULT);
+    ClusterConfig open = new LocalLayout(8080, 1, 1).config("c", directory);
     Map<String, HostPort> here = Map.of("n1 grpc", new HostPort("127.0.0.1", 7001));
-    Preflight.isProtected(open, here);
+    Preflight.requireProtected(open, here);
     for (String host : List.of("0.0.0.0", "::", "10.0.0.1")) {
       Map<String, HostPort> wanted = Map.of("n1 grpc", new HostPort(host, 7001));
       assertThatExceptionOfType(CommandFailure.class)
-          .isThrownBy(() -> Preflight.isProtected(open, wanted))
+          .isThrownBy(() -> Preflight.requireProtected(open, wanted))
           .satisfies(e -> {
             assertThat(e.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION);
             assertThat(e.advice()).contains("flotilla cert create", "--insecure");
           });
       ClusterConfig.Admin admin = ClusterConfig.Admin.LOOPBACK;
-      Preflight.isProtected(open.with(new ClusterConfig.Security(admin, true, null)), wanted);
-      Preflight.isProtected(
+      Preflight.requireProtected(open.with(new ClusterConfig.Security(admin, true, null)), wanted);
+      Preflight.requireProtected(
           open.with(new ClusterConfig.Security(admin, false, ClusterConfig.Tls.in(directory))),
           wanted);
     }
@@ -88,7 +87,7 @@ class PreflightTest {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = socket.getLocalPort();
     }
-    Preflight.portsAreFree(Map.of("n1 http", new HostPort("127.0.0.1", port)), "");
+    Preflight.requireFreePorts(Map.of("n1 http", new HostPort("127.0.0.1", port)), "");
   }
 
   @Test
@@ -115,7 +114,7 @@ class PreflightTest {
     problems.forEach((host, problem) ->
         assertThatExceptionOfType(CommandFailure.class)
             .isThrownBy(
-                () -> Preflight.portsAreFree(Map.of("n1 grpc", new HostPort(host, 26_500)), ""))
+                () -> Preflight.requireFreePorts(Map.of("n1 grpc", new HostPort(host, 26_500)), ""))
             .withMessage(problem)
             .satisfies(e -> assertThat(e.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION)));
   }

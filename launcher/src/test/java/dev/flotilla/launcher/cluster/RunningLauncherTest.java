@@ -29,7 +29,7 @@ class RunningLauncherTest {
   @Test
   void nothingRunsWhereNothingIs() throws IOException {
     Path none = directory.resolve("none");
-    assertThat(RunningLauncher.find(none)).isEmpty();
+    assertThat(RunningLauncher.find(none, RunningLauncher::lockHolder)).isEmpty();
     assertThat(none).doesNotExist();
   }
 
@@ -37,7 +37,7 @@ class RunningLauncherTest {
   void aFileThatWasLeftBehindIsNoCluster() throws IOException, InterruptedException {
     writeFile(ProcessHandle.current().pid());
     new DataDirectory(directory).lock(Duration.ZERO).close();
-    assertThat(RunningLauncher.find(directory)).isEmpty();
+    assertThat(RunningLauncher.find(directory, RunningLauncher::lockHolder)).isEmpty();
   }
 
   @Test
@@ -46,7 +46,7 @@ class RunningLauncherTest {
     writeFile(4_000_000);
     try (DirectoryLock _ = new DataDirectory(directory).lock(Duration.ZERO)) {
       assertThatExceptionOfType(CommandFailure.class)
-          .isThrownBy(() -> RunningLauncher.find(directory))
+          .isThrownBy(() -> RunningLauncher.find(directory, RunningLauncher::lockHolder))
           .satisfies(failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.FAILED))
           .withMessageContaining("in use by process " + ProcessHandle.current().pid());
     }

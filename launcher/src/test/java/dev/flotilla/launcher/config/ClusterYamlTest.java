@@ -398,7 +398,7 @@ class ClusterYamlTest {
 
   @Test
   void whatTheWriterWritesTheReaderReads() {
-    ClusterConfig config = new LocalLayout(18_080, 3, 3).config("x-1", BASE, Tuning.DEFAULT);
+    ClusterConfig config = new LocalLayout(18_080, 3, 3).config("x-1", BASE);
     assertThat(read(ClusterYaml.write(config))).isEqualTo(config);
     ClusterConfig apart = read(SMALL);
     assertThat(apart.bootstrap()).isFalse();
@@ -407,12 +407,12 @@ class ClusterYamlTest {
 
   @Test
   void theLocalLayoutShiftsEveryPort() {
-    ClusterConfig config = new LocalLayout(8_080, 3, 3).config("x", BASE, Tuning.DEFAULT);
+    ClusterConfig config = new LocalLayout(8_080, 3, 3).config("x", BASE);
     assertThat(config.node(9).grpc().listen().port()).isEqualTo(7_009);
     assertThat(config.node(9).http().listen().port()).isEqualTo(8_089);
     assertThat(etcdPort(config)).isEqualTo(2_379);
     assertThat(config.groups().get(1).nodes()).containsExactly(4, 5, 6);
-    ClusterConfig shifted = new LocalLayout(9_080, 3, 3).config("x", BASE, Tuning.DEFAULT);
+    ClusterConfig shifted = new LocalLayout(9_080, 3, 3).config("x", BASE);
     assertThat(shifted.node(1).grpc().listen().port()).isEqualTo(8_001);
     assertThat(shifted.node(1).http().listen().port()).isEqualTo(9_081);
     assertThat(etcdPort(shifted)).isEqualTo(3_379);
@@ -424,7 +424,7 @@ class ClusterYamlTest {
 
   @Test
   void groupsShareTheNodesOfALocalLayoutThatHasFewer() {
-    ClusterConfig config = new LocalLayout(8_080, 3, 3, 4).config("x", BASE, Tuning.DEFAULT);
+    ClusterConfig config = new LocalLayout(8_080, 3, 3, 4).config("x", BASE);
     assertThat(config.nodes()).hasSize(4);
     assertThat(config.groups(GroupKind.KV).stream().map(ClusterConfig.Group::nodes))
         .containsExactly(List.of(1, 2, 3), List.of(4, 1, 2), List.of(3, 4, 1));
@@ -443,7 +443,7 @@ class ClusterYamlTest {
   }
 
   private static List<Integer> nodesOf(String group, LocalLayout layout) {
-    ClusterConfig config = layout.config("x", BASE, Tuning.DEFAULT);
+    ClusterConfig config = layout.config("x", BASE);
     assertThat(config.groups(GroupKind.MVCC))
         .extracting(ClusterConfig.Group::id)
         .as("never changes, because logs contain it")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.ClusterFile.BalancerEntry;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.config.LocalLayout;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,14 @@ class ReadyScreenTest {
     assertThat(shown(new BalancerEntry(1, "h:8080", "h:2379", null)))
         .containsPattern(
             "etcd: {6}(etcdctl --endpoints h:2379 put|curl -d .* http://h:2379/v3/kv/put)");
+  }
+
+  @Test
+  void theBannerCountsEtcdAndMetaAsGroups() {
+    assertThat(UpCommand.shape(new LocalLayout(8_080, 3, 3).config("c", Path.of("/d"))))
+        .isEqualTo("9 nodes in 5 Raft groups, and a balancer");
+    assertThat(UpCommand.shape(new LocalLayout(8_080, 1, 1).config("c", Path.of("/d"))))
+        .isEqualTo("1 node in 3 Raft groups, and a balancer");
   }
 
   @Test

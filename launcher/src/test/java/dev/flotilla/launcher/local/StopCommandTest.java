@@ -82,7 +82,7 @@ class StopCommandTest {
 
   @Test
   void nothingRunsIsDone() throws IOException {
-    assertThat(stop(RunningLauncher::lockHolder, Poller.ofTheClock())).isEqualTo(ExitCode.DONE);
+    assertThat(stop(RunningLauncher::lockHolder, Poller.SYSTEM)).isEqualTo(ExitCode.DONE);
     assertThat(run.out()).startsWith("Nothing runs from " + directory);
   }
 
@@ -90,7 +90,7 @@ class StopCommandTest {
   void aFileThatWasLeftBehindNeverKillsAStranger() throws IOException {
     try (FakeLauncher stranger = new FakeLauncher(false)) {
       stranger.write(directory, "127.0.0.1:1");
-      assertThat(stop(RunningLauncher::lockHolder, Poller.ofTheClock(), "-o", "json"))
+      assertThat(stop(RunningLauncher::lockHolder, Poller.SYSTEM, "-o", "json"))
           .isEqualTo(ExitCode.DONE);
       assertThat(run.out().strip()).isEqualTo("{\"stopped\":false}");
       assertThat(stranger.process.isAlive()).isTrue();

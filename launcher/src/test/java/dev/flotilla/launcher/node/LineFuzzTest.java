@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Tuning;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.testing.Fuzzer;
 import io.netty.buffer.Unpooled;
@@ -19,8 +18,7 @@ import org.junit.jupiter.api.Test;
 /** The first bytes at a node's port are HTTP, a command that is executed, or refused in a line. */
 class LineFuzzTest {
   private final NodeHttpTest.FakeNode node = new NodeHttpTest.FakeNode();
-  private final ClusterConfig config =
-      new LocalLayout(8080, 1, 3).config("c", Path.of("/unused"), Tuning.DEFAULT);
+  private final ClusterConfig config = new LocalLayout(8080, 1, 3).config("c", Path.of("/unused"));
   private final LineProtocol commands = new LineProtocol(config, config.node(1), node);
   private int decisions;
 
@@ -49,7 +47,7 @@ class LineFuzzTest {
         }
 
         @Override
-        public boolean mayHoldMuch(Channel connection) {
+        public boolean reserveLargeBuffer(Channel connection) {
           return true;
         }
       };

@@ -46,7 +46,7 @@ class LineProtocolTest {
     resources = NodeResources.create(3, 3, temp);
     for (ClusterConfig.Node node : config.nodes()) {
       NODES.add(
-          NodeInstance.start(
+          new NodeInstance(
               config,
               node,
               resources,

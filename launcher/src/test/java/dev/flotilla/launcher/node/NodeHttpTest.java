@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Tuning;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
@@ -51,8 +50,7 @@ class NodeHttpTest {
 
   @BeforeEach
   void start() throws IOException {
-    ClusterConfig config =
-        new LocalLayout(FreePorts.base(), 1, 3).config("c", Path.of("/unused"), Tuning.DEFAULT);
+    ClusterConfig config = new LocalLayout(FreePorts.base(), 1, 3).config("c", Path.of("/unused"));
     server = new NodeHttp(config, config.node(1), node, () -> METERS, null, null);
   }
 

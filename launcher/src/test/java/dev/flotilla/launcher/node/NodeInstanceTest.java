@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Tuning;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +21,7 @@ class NodeInstanceTest {
 
   @Test
   void aNodeHostsWhatTheFileSaysAndWhatItHasLivedIn() throws Exception {
-    ClusterConfig config = new LocalLayout(8_080, 3, 1).config("c", temp, Tuning.DEFAULT);
+    ClusterConfig config = new LocalLayout(8_080, 3, 1).config("c", temp);
     ClusterConfig joined = config.with(config.node(1).joining(List.of(3)));
     assertThat(hostedBy(config, 1)).containsExactly("g1", "etcd", "meta");
     assertThat(hostedBy(joined, 1)).containsExactly("g1", "g3", "etcd", "meta");
@@ -35,7 +34,7 @@ class NodeInstanceTest {
 
   @Test
   void aFounderWithoutDataHasLostItUnlessItsGroupIsNew() throws Exception {
-    ClusterConfig begins = new LocalLayout(8_080, 2, 1).config("c", temp, Tuning.DEFAULT);
+    ClusterConfig begins = new LocalLayout(8_080, 2, 1).config("c", temp);
     ClusterConfig config = begins.withBootstrap(false).with(begins.node(1).joining(List.of(2)));
     assertThat(NodeInstance.lostBy(begins, begins.node(1))).isEmpty();
     assertThat(NodeInstance.lostBy(config, config.node(1)))

@@ -15,8 +15,8 @@ class TableTest {
   void columnsAreAsWideAsTheirWidestCellAndNumbersStandAtTheRight() {
     Table table =
         new Table("NODE", ">TERM", "ROLE")
-            .row(Cell.of("n1"), Cell.of(7), Cell.of("leader"))
-            .row(Cell.of("n10000"), Cell.of(123_456), Cell.of("follower"));
+            .row("n1", 7, "leader")
+            .row("n10000", 123_456, "follower");
     assertThat(table.lines(UnaryOperator.identity()))
         .containsExactly(
             "NODE      TERM  ROLE", "n1           7  leader", "n10000  123456  follower");
@@ -25,8 +25,7 @@ class TableTest {
   @Test
   void colourDoesNotCountAsWidth() {
     Table table =
-        new Table("A", "B")
-            .row(new Cell("xy", text -> "<green>" + text + "</green>"), Cell.of("1"));
+        new Table("A", "B").row(new Cell("xy", text -> "<green>" + text + "</green>"), "1");
     assertThat(table.lines(UnaryOperator.identity()).get(1)).isEqualTo("<green>xy</green>  1");
   }
 

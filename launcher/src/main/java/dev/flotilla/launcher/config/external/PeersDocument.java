@@ -59,7 +59,7 @@ public record PeersDocument(
                     Endpoint.of(peer.grpcAddress()),
                     Endpoint.of(peer.address),
                     null,
-                    null))
+                    List.of()))
             .toList();
     return new ClusterDocument(
         cluster,
@@ -69,16 +69,8 @@ public record PeersDocument(
             new ClusterDocument.GroupEntry(
                 "g1", 1, null, null, nodes.stream().map(ClusterDocument.NodeEntry::name).toList())),
         nodes,
-        new ClusterDocument.Balancer(
-            balancer == null ? freeAddress() : balancer.http,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            false),
+        ClusterDocument.Balancer.of(
+            ClusterConfig.Balancer.of(balancer == null ? freeAddress() : balancer.http)),
         admin,
         insecure,
         tls,

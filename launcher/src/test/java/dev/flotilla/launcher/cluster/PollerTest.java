@@ -7,31 +7,31 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class PatienceTest {
+class PollerTest {
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5);
-  private final Poller patience =
+  private final Poller poller =
       new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
 
   @Test
   void whatIsSoNeedsNoWaiting() throws InterruptedException {
     long before = nanos.get();
-    assertThat(patience.until(() -> true, Duration.ZERO, 100)).isTrue();
+    assertThat(poller.until(() -> true, Duration.ZERO, 100)).isTrue();
     assertThat(nanos.get()).isEqualTo(before);
   }
 
   @Test
   void looksAreRepeatedUntilItIs() throws InterruptedException {
     AtomicInteger looks = new AtomicInteger();
-    assertThat(patience.until(() -> looks.incrementAndGet() == 4, Duration.ofSeconds(1), 100))
+    assertThat(poller.until(() -> looks.incrementAndGet() == 4, Duration.ofSeconds(1), 100))
         .isTrue();
     assertThat(looks).hasValue(4);
   }
 
   @Test
-  void patienceEnds() throws InterruptedException {
+  void pollingEndsAtTheTimeout() throws InterruptedException {
     AtomicInteger looks = new AtomicInteger();
     assertThat(
-            patience.until(
+            poller.until(
                 () -> {
                   looks.incrementAndGet();
                   return false;
