@@ -4,7 +4,6 @@ import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.raft.env.Clock;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -55,12 +54,6 @@ public final class NodeEvents {
 
   /** The events in memory with a number above {@code seen}, ascending. */
   public synchronized List<NodeEvent> after(long seen) {
-    List<NodeEvent> later = new ArrayList<>();
-    for (NodeEvent event : last) {
-      if (event.getNumber() > seen) {
-        later.add(event);
-      }
-    }
-    return later;
+    return last.stream().filter(event -> event.getNumber() > seen).toList();
   }
 }

@@ -7,7 +7,6 @@ import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.node.AgentRunner;
-import dev.flotilla.raft.node.FatalOnce;
 import dev.flotilla.raft.node.FileThread;
 import dev.flotilla.raft.node.NodeLoop;
 import dev.flotilla.raft.node.NodeRuntime;
@@ -25,6 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,17 +62,9 @@ public final class RaftNode implements AutoCloseable {
     this.runtime = runtime;
     this.files = files;
     String name = options.name();
-    this.loop =
-        new AgentRunner(
-            name + "-loop", runtime.loop()::pass, e -> failed(fatal, name + "-loop", e));
-    this.applier =
-        new AgentRunner(
-            name + "-applier", runtime.applier()::pass, e -> failed(fatal, name + "-applier", e));
-    this.snapshots =
-        new AgentRunner(
-            name + "-snapshot",
-            runtime.snapshots()::pass,
-            e -> failed(fatal, name + "-snapshot", e));
+    this.loop = thread(name + "-loop", runtime.loop()::pass, fatal);
+    this.applier = thread(name + "-applier", runtime.applier()::pass, fatal);
+    this.snapshots = thread(name + "-snapshot", runtime.snapshots()::pass, fatal);
     runtime.loop().onEvents(loop::wake);
     runtime.applier().onWork(applier::wake);
     runtime.snapshots().onWork(snapshots::wake);
@@ -97,7 +89,13 @@ public final class RaftNode implements AutoCloseable {
   public static RaftNode start(
       NodeOptions options, NodeEnvironment env, List<ReplicaSpec> replicas, FatalHandler fatal)
       throws IOException {
-    FatalOnce once = new FatalOnce(fatal);
+    AtomicBoolean reported = new AtomicBoolean();
+    FatalHandler once =
+        (exitCode, reason, cause) -> {
+          if (reported.compareAndSet(false, true)) {
+            fatal.fatal(exitCode, reason, cause);
+          }
+        };
     String filesName = options.name() + "-files";
     FileThread files = new FileThread(filesName, e -> failed(once, filesName, e));
     RaftNode node;
@@ -226,10 +224,8 @@ public final class RaftNode implements AutoCloseable {
   /** Stops at once, without draining, and closes all files. */
   @Override
   public void close() {
-    if (closed.compareAndSet(false, true)) {
-      if (stop()) {
-        closeAll(resources);
-      }
+    if (closed.compareAndSet(false, true) && stop()) {
+      closeAll(resources);
     }
   }
 
@@ -254,6 +250,10 @@ public final class RaftNode implements AutoCloseable {
     runtime.close();
     files.close();
     return true;
+  }
+
+  private static AgentRunner thread(String name, LongSupplier pass, FatalHandler fatal) {
+    return new AgentRunner(name, pass, e -> failed(fatal, name, e));
   }
 
   private static void failed(FatalHandler fatal, String thread, Throwable cause) {

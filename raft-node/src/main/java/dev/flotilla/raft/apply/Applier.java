@@ -18,7 +18,7 @@ import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.CommandFrame;
-import dev.flotilla.raft.request.PendingProposals;
+import dev.flotilla.raft.request.PendingProposals.Proposal;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -55,7 +55,7 @@ public final class Applier {
   private final Clock clock;
   private final ApplyEvent.Listener listener;
   private final NodeMetrics metrics;
-  private final SortedMap<Integer, StateMachineHandle> slots;
+  private final SortedMap<Integer, StateMachineHandle> handles;
   private final ReplyOutbox replies = new ReplyOutbox();
   private final ArrayDeque<ApplierWork> taken = new ArrayDeque<>();
   private final ArrayList<StateMachineHandle> touched = new ArrayList<>();
@@ -66,13 +66,13 @@ public final class Applier {
       Clock clock,
       ApplyEvent.Listener listener,
       NodeMetrics metrics,
-      SortedMap<Integer, StateMachineHandle> slots) {
+      SortedMap<Integer, StateMachineHandle> handles) {
     this.clock = clock;
     this.listener = listener;
     this.metrics = metrics;
-    this.slots = slots;
+    this.handles = handles;
     // The first pass reports each state machine's position and next wake-up to the loop.
-    slots.values().forEach(this::touch);
+    handles.values().forEach(this::touch);
   }
 
   public void onWork(Runnable action) {
@@ -89,7 +89,7 @@ public final class Applier {
   /** Does queued work; returns the nanoseconds until the next call is due. */
   public long pass() {
     long startedNanos = clock.nanoTime();
-    retryHeld(startedNanos);
+    retryBlocked(startedNanos);
     boolean more;
     synchronized (queue) {
       while (!queue.isEmpty() && taken.size() < MAX_WORKS_PER_PASS) {
@@ -100,9 +100,9 @@ public final class Applier {
     while (!taken.isEmpty()) {
       perform(taken.remove());
     }
-    for (StateMachineHandle slot : touched) {
-      publish(slot);
-      slot.touched = false;
+    for (StateMachineHandle handle : touched) {
+      publish(handle);
+      handle.touched = false;
     }
     touched.clear();
     long waitNanos = Math.min(expireWaiting(), untilRetryNanos());
@@ -113,53 +113,53 @@ public final class Applier {
 
   private void perform(ApplierWork work) {
     switch (work) {
-      case ApplierWork.Apply apply -> inOrder(slot(apply.group()), apply);
-      case ApplierWork.Query query -> query(slot(query.group()), query);
-      case ApplierWork.Install install -> inOrder(slot(install.group()), install);
-      case ApplierWork.Checkpoint checkpoint -> checkpoint(slot(checkpoint.group()), checkpoint);
-      case ApplierWork.Flush flush -> flush(slot(flush.group()), flush.whole());
+      case ApplierWork.Apply apply -> inOrder(handle(apply.group()), apply);
+      case ApplierWork.Query query -> query(handle(query.group()), query);
+      case ApplierWork.Install install -> inOrder(handle(install.group()), install);
+      case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
+      case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.whole());
       case ApplierWork.Status status -> status(status.status(), status.answer());
       case ApplierWork.Drain drain -> drain();
     }
   }
 
-  private StateMachineHandle slot(int group) {
-    StateMachineHandle slot = slots.get(group);
-    if (slot == null) {
+  private StateMachineHandle handle(int group) {
+    StateMachineHandle handle = handles.get(group);
+    if (handle == null) {
       throw new IllegalStateException("no state machine for group " + group);
     }
-    return slot;
+    return handle;
   }
 
   /** Changes the state, after any blocked work of the same group. */
-  private void inOrder(StateMachineHandle slot, ApplierWork work) {
-    if (slot.held.isEmpty()) {
-      change(slot, work, taken);
+  private void inOrder(StateMachineHandle handle, ApplierWork work) {
+    if (handle.blocked.isEmpty()) {
+      change(handle, work, taken);
     } else {
-      slot.held.add(work);
+      handle.blocked.add(work);
     }
   }
 
-  private void change(StateMachineHandle slot, ApplierWork work, Deque<ApplierWork> behind) {
+  private void change(StateMachineHandle handle, ApplierWork work, Deque<ApplierWork> behind) {
     if (work instanceof ApplierWork.Apply apply) {
-      apply(slot, apply, behind);
+      apply(handle, apply, behind);
     } else if (work instanceof ApplierWork.Install install) {
-      install(slot, install);
+      install(handle, install);
     }
   }
 
-  private void retryHeld(long nowNanos) {
-    for (StateMachineHandle slot : slots.values()) {
-      if (slot.held.untilRetryNanos(nowNanos) > 0) {
+  private void retryBlocked(long nowNanos) {
+    for (StateMachineHandle handle : handles.values()) {
+      if (handle.blocked.untilRetryNanos(nowNanos) > 0) {
         continue;
       }
       do {
-        change(slot, slot.held.takeFirst(), slot.held.rest());
-      } while (slot.held.untilRetryNanos(nowNanos) == 0);
-      if (slot.held.isEmpty() && slot.failure == null) {
-        slot.waitsForRoom = false;
-        log.info("{}: room again, applied up to {}", slot.name, slot.machine.applied().index());
-        listener.onEvent(new ApplyEvent.RoomChanged(slot.group, true));
+        change(handle, handle.blocked.takeFirst(), handle.blocked.rest());
+      } while (handle.blocked.untilRetryNanos(nowNanos) == 0);
+      if (handle.blocked.isEmpty() && handle.failure == null) {
+        handle.waitsForRoom = false;
+        log.info("{}: room again, applied up to {}", handle.name, handle.machine.applied().index());
+        listener.onEvent(new ApplyEvent.RoomChanged(handle.group, true));
       }
     }
   }
@@ -167,30 +167,31 @@ public final class Applier {
   private long untilRetryNanos() {
     long nowNanos = clock.nanoTime();
     long nextNanos = Long.MAX_VALUE;
-    for (StateMachineHandle slot : slots.values()) {
-      nextNanos = Math.min(nextNanos, slot.held.untilRetryNanos(nowNanos));
+    for (StateMachineHandle handle : handles.values()) {
+      nextNanos = Math.min(nextNanos, handle.blocked.untilRetryNanos(nowNanos));
     }
     return nextNanos;
   }
 
   /** Keeps the work for a retry. The state machine has not changed. */
-  private void hold(StateMachineHandle slot, ApplierWork work, NoRoomException cause) {
-    if (!slot.waitsForRoom) {
-      slot.waitsForRoom = true;
+  private void block(StateMachineHandle handle, ApplierWork work, NoRoomException cause) {
+    if (!handle.waitsForRoom) {
+      handle.waitsForRoom = true;
       log.warn(
           "{}: commands are refused, no room to apply what follows {}: {}",
-          slot.name,
-          slot.machine.applied().index(),
+          handle.name,
+          handle.machine.applied().index(),
           String.valueOf(cause.getCause()));
-      listener.onEvent(new ApplyEvent.RoomChanged(slot.group, false));
+      listener.onEvent(new ApplyEvent.RoomChanged(handle.group, false));
     }
-    slot.held.refused(work, clock.nanoTime());
+    handle.blocked.refused(work, clock.nanoTime());
   }
 
   /** Applies the entries, together with those queued directly behind them, up to one page. */
-  private void apply(StateMachineHandle slot, ApplierWork.Apply first, Deque<ApplierWork> behind) {
+  private void apply(
+      StateMachineHandle handle, ApplierWork.Apply first, Deque<ApplierWork> behind) {
     List<Entry> entries = first.entries();
-    List<PendingProposals.Proposal> proposals = first.proposals();
+    List<Proposal> proposals = first.proposals();
     long bytes = first.bytes();
     while (behind.peek() instanceof ApplierWork.Apply next
         && next.group() == first.group()
@@ -204,27 +205,27 @@ public final class Applier {
       proposals.addAll(next.proposals());
       bytes += next.bytes();
     }
-    touch(slot);
-    if (slot.failure != null) {
+    touch(handle);
+    if (handle.failure != null) {
       refuseProposals(proposals);
       return;
     }
     try {
       long startedNanos = clock.nanoTime();
-      List<List<byte[]>> results = slot.machine.apply(committed(entries));
-      slot.metrics.apply.record(clock.nanoTime() - startedNanos);
-      checkApplied(slot, entries, results);
-      slot.unpublishedBytes += bytes;
-      answer(slot, entries, proposals, results);
+      List<List<byte[]>> results = handle.machine.apply(committed(entries));
+      handle.metrics.apply.record(clock.nanoTime() - startedNanos);
+      checkApplied(handle, entries, results);
+      handle.unpublishedBytes += bytes;
+      answer(handle, entries, proposals, results);
     } catch (NoRoomException e) {
-      hold(slot, new ApplierWork.Apply(slot.group, entries, proposals, bytes), e);
+      block(handle, new ApplierWork.Apply(handle.group, entries, proposals, bytes), e);
       return;
     } catch (Throwable e) {
-      fail(slot, "applying entries from " + entries.getFirst().index(), e);
+      fail(handle, "applying entries from " + entries.getFirst().index(), e);
       refuseProposals(proposals);
       return;
     }
-    answerWaiting(slot);
+    answerWaiting(handle);
   }
 
   private static List<CommittedEntry> committed(List<Entry> entries) {
@@ -244,8 +245,8 @@ public final class Applier {
   }
 
   private static void checkApplied(
-      StateMachineHandle slot, List<Entry> entries, List<List<byte[]>> results) {
-    AppliedPosition applied = slot.machine.applied();
+      StateMachineHandle handle, List<Entry> entries, List<List<byte[]>> results) {
+    AppliedPosition applied = handle.machine.applied();
     Entry last = entries.getLast();
     if (applied.index() != last.index() || applied.term() != last.term()) {
       throw new IllegalStateException(
@@ -258,13 +259,13 @@ public final class Applier {
   }
 
   private void answer(
-      StateMachineHandle slot,
+      StateMachineHandle handle,
       List<Entry> entries,
-      List<PendingProposals.Proposal> proposals,
+      List<Proposal> proposals,
       List<List<byte[]>> results) {
     long firstIndex = entries.getFirst().index();
     int applied = 0;
-    for (PendingProposals.Proposal proposal : proposals) {
+    for (Proposal proposal : proposals) {
       List<byte[]> answers = results.get((int) (proposal.index() - firstIndex));
       List<ClientCall> calls = proposal.calls();
       if (answers.size() != calls.size()) {
@@ -278,7 +279,7 @@ public final class Applier {
         }
       }
     }
-    slot.metrics.proposalsApplied.addAndGet(applied);
+    handle.metrics.proposalsApplied.addAndGet(applied);
   }
 
   private static Reply.Builder result(byte[] result, long term, long index) {
@@ -289,20 +290,20 @@ public final class Applier {
         .setIndex(index);
   }
 
-  private void query(StateMachineHandle slot, ApplierWork.Query query) {
-    if (slot.failure != null) {
-      refuseQueries(query.calls());
-    } else if (slot.machine.applied().index() < query.minIndex()) {
-      slot.waiting.add(query);
+  private void query(StateMachineHandle handle, ApplierWork.Query query) {
+    if (handle.failure != null) {
+      refuse(query.calls());
+    } else if (handle.machine.applied().index() < query.minIndex()) {
+      handle.waiting.add(query);
     } else {
-      answerQuery(slot, query);
+      answerQuery(handle, query);
     }
   }
 
-  private void answerQuery(StateMachineHandle slot, ApplierWork.Query query) {
+  private void answerQuery(StateMachineHandle handle, ApplierWork.Query query) {
     long nowNanos = clock.nanoTime();
     try {
-      long index = Math.max(query.minIndex(), slot.machine.applied().index());
+      long index = Math.max(query.minIndex(), handle.machine.applied().index());
       int answered = 0;
       for (ClientCall call : query.calls()) {
         if (call.isAnswered()) {
@@ -312,7 +313,7 @@ public final class Applier {
           waitedTooLong(call);
           continue;
         }
-        byte[] result = slot.machine.query(call.takeBody().toByteArray(), query.groupMillis());
+        byte[] result = handle.machine.query(call.takeBody().toByteArray(), query.groupMillis());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
           // The lease ended during the read, so another leader may have committed newer writes
           // (H5).
@@ -322,20 +323,20 @@ public final class Applier {
         replies.answer(call, result(result, query.term(), index));
         answered++;
       }
-      slot.metrics.reads.addAndGet(answered);
+      handle.metrics.reads.addAndGet(answered);
     } catch (Throwable e) {
-      fail(slot, "answering a query", e);
-      refuseQueries(query.calls());
+      fail(handle, "answering a query", e);
+      refuse(query.calls());
     }
   }
 
-  private void answerWaiting(StateMachineHandle slot) {
-    for (Iterator<ApplierWork.Query> all = slot.waiting.iterator(); all.hasNext(); ) {
+  private void answerWaiting(StateMachineHandle handle) {
+    for (Iterator<ApplierWork.Query> all = handle.waiting.iterator(); all.hasNext(); ) {
       ApplierWork.Query query = all.next();
-      if (slot.failure == null && slot.machine.applied().index() >= query.minIndex()) {
+      if (handle.failure == null && handle.machine.applied().index() >= query.minIndex()) {
         all.remove();
-        answerQuery(slot, query);
-        if (slot.failure != null) {
+        answerQuery(handle, query);
+        if (handle.failure != null) {
           // The failure has cleared the queue that this loop iterates over.
           return;
         }
@@ -350,9 +351,9 @@ public final class Applier {
   private long expireWaiting() {
     long nowNanos = clock.nanoTime();
     long nextNanos = Long.MAX_VALUE;
-    for (StateMachineHandle slot : slots.values()) {
-      nextNanos = Math.min(nextNanos, slot.held.expire(nowNanos, replies));
-      for (Iterator<ApplierWork.Query> all = slot.waiting.iterator(); all.hasNext(); ) {
+    for (StateMachineHandle handle : handles.values()) {
+      nextNanos = Math.min(nextNanos, handle.blocked.expire(nowNanos, replies));
+      for (Iterator<ApplierWork.Query> all = handle.waiting.iterator(); all.hasNext(); ) {
         long waitsUntil = ClientCall.expire(all.next().calls(), nowNanos, this::waitedTooLong);
         nextNanos = Math.min(nextNanos, waitsUntil);
         if (waitsUntil == Long.MAX_VALUE) {
@@ -367,126 +368,126 @@ public final class Applier {
     replies.notApplied(query, ErrorCode.ERROR_CODE_TIMEOUT, "the query waited too long");
   }
 
-  private void install(StateMachineHandle slot, ApplierWork.Install install) {
-    touch(slot);
-    if (slot.failure != null) {
+  private void install(StateMachineHandle handle, ApplierWork.Install install) {
+    touch(handle);
+    if (handle.failure != null) {
       return;
     }
     try {
       long startedNanos = clock.nanoTime();
-      slot.machine.install(install.directory());
-      slot.metrics.install.record(clock.nanoTime() - startedNanos);
-      AppliedPosition applied = slot.machine.applied();
+      handle.machine.install(install.directory());
+      handle.metrics.install.record(clock.nanoTime() - startedNanos);
+      AppliedPosition applied = handle.machine.applied();
       if (applied.index() != install.base().index() || applied.term() != install.base().term()) {
         throw new IllegalStateException(
             "snapshot of " + install.base().index() + " installed a state at " + applied);
       }
     } catch (NoRoomException e) {
-      hold(slot, install, e);
+      block(handle, install, e);
       return;
     } catch (Throwable e) {
-      fail(slot, "installing the snapshot at " + install.base().index(), e);
+      fail(handle, "installing the snapshot at " + install.base().index(), e);
       return;
     }
-    publish(slot);
-    listener.onEvent(new ApplyEvent.Installed(slot.group, install.base()));
-    answerWaiting(slot);
+    publish(handle);
+    listener.onEvent(new ApplyEvent.Installed(handle.group, install.base()));
+    answerWaiting(handle);
   }
 
-  private void checkpoint(StateMachineHandle slot, ApplierWork.Checkpoint checkpoint) {
-    if (slot.failure != null) {
+  private void checkpoint(StateMachineHandle handle, ApplierWork.Checkpoint checkpoint) {
+    if (handle.failure != null) {
       return;
     }
     AppliedPosition position;
     try {
       long startedNanos = clock.nanoTime();
-      position = slot.machine.checkpoint(checkpoint.staging());
-      slot.metrics.checkpoint.record(clock.nanoTime() - startedNanos);
+      position = handle.machine.checkpoint(checkpoint.staging());
+      handle.metrics.checkpoint.record(clock.nanoTime() - startedNanos);
     } catch (Throwable e) {
       if (DiskFullException.isCauseOf(e)) {
         listener.onEvent(
-            new ApplyEvent.SnapshotFailed(slot.group, "no room for it: " + e.getMessage()));
+            new ApplyEvent.SnapshotFailed(handle.group, "no room for it: " + e.getMessage()));
       } else {
-        fail(slot, "writing a checkpoint", e);
+        fail(handle, "writing a checkpoint", e);
       }
       return;
     }
-    publish(slot);
-    listener.onEvent(new ApplyEvent.CheckpointTaken(slot.group, checkpoint.staging(), position));
+    publish(handle);
+    listener.onEvent(new ApplyEvent.CheckpointTaken(handle.group, checkpoint.staging(), position));
   }
 
-  private void flush(StateMachineHandle slot, boolean whole) {
-    if (slot.failure != null) {
+  private void flush(StateMachineHandle handle, boolean whole) {
+    if (handle.failure != null) {
       return;
     }
     AppliedPosition position;
     try {
       long startedNanos = clock.nanoTime();
-      position = whole ? slot.machine.flush() : slot.machine.flushBehind();
-      slot.metrics.flush.record(clock.nanoTime() - startedNanos);
+      position = whole ? handle.machine.flush() : handle.machine.flushBehind();
+      handle.metrics.flush.record(clock.nanoTime() - startedNanos);
     } catch (Throwable e) {
       if (DiskFullException.isCauseOf(e)) {
-        listener.onEvent(new ApplyEvent.FlushFailed(slot.group, "no room: " + e.getMessage()));
+        listener.onEvent(new ApplyEvent.FlushFailed(handle.group, "no room: " + e.getMessage()));
       } else {
-        fail(slot, "flushing the state", e);
+        fail(handle, "flushing the state", e);
       }
       return;
     }
-    publish(slot);
-    listener.onEvent(new ApplyEvent.Flushed(slot.group, position));
+    publish(handle);
+    listener.onEvent(new ApplyEvent.Flushed(handle.group, position));
   }
 
   private void drain() {
-    slots.values().forEach(slot -> flush(slot, true));
+    handles.values().forEach(handle -> flush(handle, true));
     listener.onEvent(new ApplyEvent.Drained());
   }
 
   private void status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer) {
     for (ReplicaStatus.Builder replica : status.getReplicasBuilderList()) {
-      StateMachineHandle slot = slot(replica.getGroup());
-      if (slot.failure != null) {
+      StateMachineHandle handle = handle(replica.getGroup());
+      if (handle.failure != null) {
         continue;
       }
       try {
-        replica.setStateHash(slot.machine.stateHash());
-        replica.setAppliedIndex(slot.machine.applied().index());
+        replica.setStateHash(handle.machine.stateHash());
+        replica.setAppliedIndex(handle.machine.applied().index());
       } catch (Throwable e) {
-        fail(slot, "computing the state hash", e);
+        fail(handle, "computing the state hash", e);
       }
     }
     answer.complete(status.build());
   }
 
-  private void touch(StateMachineHandle slot) {
-    if (!slot.touched) {
-      slot.touched = true;
-      touched.add(slot);
+  private void touch(StateMachineHandle handle) {
+    if (!handle.touched) {
+      handle.touched = true;
+      touched.add(handle);
     }
   }
 
   /** Reports the state machine's position and next wake-up to the loop, if they changed. */
-  private void publish(StateMachineHandle slot) {
-    if (slot.failure != null) {
+  private void publish(StateMachineHandle handle) {
+    if (handle.failure != null) {
       return;
     }
     AppliedPosition applied;
     Optional<Wake> wake;
     try {
-      applied = slot.machine.applied();
-      wake = slot.machine.wake();
+      applied = handle.machine.applied();
+      wake = handle.machine.wake();
     } catch (Throwable e) {
-      fail(slot, "asking what it waits for", e);
+      fail(handle, "asking what it waits for", e);
       return;
     }
-    boolean sameWake = wake.equals(slot.publishedWake);
-    if (applied.equals(slot.published) && slot.unpublishedBytes == 0 && sameWake) {
+    boolean sameWake = wake.equals(handle.publishedWake);
+    if (applied.equals(handle.published) && handle.unpublishedBytes == 0 && sameWake) {
       return;
     }
-    ApplyEvent event = new ApplyEvent.Applied(slot.group, applied, slot.unpublishedBytes, wake);
-    slot.published = applied;
-    slot.publishedWake = wake;
-    slot.unpublishedBytes = 0;
-    if (slot.loopWaits || (wake.isPresent() && !sameWake)) {
+    ApplyEvent event = new ApplyEvent.Applied(handle.group, applied, handle.unpublishedBytes, wake);
+    handle.published = applied;
+    handle.publishedWake = wake;
+    handle.unpublishedBytes = 0;
+    if (handle.loopWaits || (wake.isPresent() && !sameWake)) {
       listener.onEvent(event);
     } else {
       // The loop does not need this now, and waking a parked thread is expensive.
@@ -494,46 +495,41 @@ public final class Applier {
     }
   }
 
-  private void fail(StateMachineHandle slot, String doing, Throwable cause) {
-    slot.failure = "state machine failed " + doing + ": " + cause;
+  private void fail(StateMachineHandle handle, String doing, Throwable cause) {
+    handle.failure = "state machine failed " + doing + ": " + cause;
     boolean storage =
         cause instanceof StateStorageException || cause instanceof UncheckedIOException;
     log.error(
         "{}: state machine failed {}; {} stops",
-        slot.name,
+        handle.name,
         doing,
         storage ? "the node" : "its replica",
         cause);
-    for (ApplierWork.Query query : slot.waiting) {
-      refuseQueries(query.calls());
+    for (ApplierWork.Query query : handle.waiting) {
+      refuse(query.calls());
     }
-    slot.waiting.clear();
-    for (ApplierWork work : slot.held.takeAll()) {
+    handle.waiting.clear();
+    for (ApplierWork work : handle.blocked.takeAll()) {
       if (work instanceof ApplierWork.Apply apply) {
         refuseProposals(apply.proposals());
       }
     }
     if (storage) {
       int damaged =
-          cause instanceof StateStorageException state && state.isDamage() ? slot.group : 0;
-      listener.onEvent(new ApplyEvent.StorageFailed(slot.name + ": " + doing, damaged, cause));
+          cause instanceof StateStorageException state && state.isDamage() ? handle.group : 0;
+      listener.onEvent(new ApplyEvent.StorageFailed(handle.name + ": " + doing, damaged, cause));
     } else {
-      listener.onEvent(new ApplyEvent.MachineFailed(slot.group, slot.failure, cause));
+      listener.onEvent(new ApplyEvent.MachineFailed(handle.group, handle.failure, cause));
     }
   }
 
-  private void refuseProposals(List<PendingProposals.Proposal> proposals) {
-    for (PendingProposals.Proposal proposal : proposals) {
-      for (ClientCall call : proposal.calls()) {
-        replies.undecided(
-            call, ErrorCode.ERROR_CODE_REPLICA_FAILED, "the state machine of this replica failed");
-      }
-    }
+  private void refuseProposals(List<Proposal> proposals) {
+    proposals.forEach(proposal -> refuse(proposal.calls()));
   }
 
-  private void refuseQueries(List<ClientCall> calls) {
+  private void refuse(List<ClientCall> calls) {
     for (ClientCall call : calls) {
-      replies.notApplied(
+      replies.undecided(
           call, ErrorCode.ERROR_CODE_REPLICA_FAILED, "the state machine of this replica failed");
     }
   }
@@ -544,33 +540,27 @@ public final class Applier {
       taken.addAll(queue);
       queue.clear();
     }
-    slots.values().forEach(slot -> taken.addAll(slot.held.takeAll()));
+    handles.values().forEach(handle -> taken.addAll(handle.blocked.takeAll()));
     for (ApplierWork work : taken) {
       switch (work) {
-        case ApplierWork.Apply apply -> {
-          for (PendingProposals.Proposal proposal : apply.proposals()) {
-            proposal.calls().forEach(this::abandon);
-          }
-        }
+        case ApplierWork.Apply apply ->
+            apply.proposals().forEach(proposal -> proposal.calls().forEach(this::abandon));
         case ApplierWork.Query query -> query.calls().forEach(this::abandon);
         case ApplierWork.Status status ->
             status
                 .answer()
                 .completeExceptionally(new IllegalStateException("the node has stopped"));
-        case ApplierWork.Install ignored -> {}
-        case ApplierWork.Checkpoint ignored -> {}
-        case ApplierWork.Flush ignored -> {}
-        case ApplierWork.Drain ignored -> {}
+        default -> {} // no request waits for it
       }
     }
     taken.clear();
-    for (StateMachineHandle slot : slots.values()) {
-      slot.waiting.forEach(query -> query.calls().forEach(this::abandon));
-      slot.waiting.clear();
+    for (StateMachineHandle handle : handles.values()) {
+      handle.waiting.forEach(query -> query.calls().forEach(this::abandon));
+      handle.waiting.clear();
       try {
-        slot.machine.close();
+        handle.machine.close();
       } catch (RuntimeException e) {
-        log.error("{}: closing the state machine failed", slot.name, e);
+        log.error("{}: closing the state machine failed", handle.name, e);
       }
     }
     replies.flush();

@@ -2,6 +2,7 @@ package dev.flotilla.raft.apply;
 
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
@@ -15,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * Keeps a {@link SimpleStateMachine} on disk, in one file, {@code STATE}. Each write replaces the
@@ -25,7 +25,6 @@ import java.util.zip.CRC32C;
  */
 public final class SavedStateMachine implements StateMachine {
   private static final String FILE = "/STATE";
-  private static final String STAGING = "/STATE.tmp";
   private static final int CHECKSUM_BYTES = 4;
   private static final int HEADER_BYTES = CHECKSUM_BYTES + 3 * Long.BYTES;
 
@@ -91,12 +90,7 @@ public final class SavedStateMachine implements StateMachine {
 
   private void write(String target, ByteBuffer content) {
     try {
-      disk.delete(target + STAGING);
-      try (DiskFile file = disk.open(target + STAGING, Disk.OpenMode.CREATE_NEW)) {
-        file.write(0, content);
-        file.sync();
-      }
-      disk.rename(target + STAGING, target + FILE);
+      DiskFiles.writeAtomically(disk, target + FILE, content);
       disk.syncDirectory(target);
     } catch (IOException e) {
       throw DiskFullException.isCauseOf(e)
@@ -112,7 +106,7 @@ public final class SavedStateMachine implements StateMachine {
       file.read(0, content);
     }
     content.flip();
-    if (content.capacity() < HEADER_BYTES || content.getInt(0) != checksum(content)) {
+    if (content.limit() < HEADER_BYTES || content.getInt(0) != checksum(content)) {
       throw new StateStorageException(source + FILE + " fails its checksum", true);
     }
     return content;
@@ -127,9 +121,7 @@ public final class SavedStateMachine implements StateMachine {
   }
 
   private static int checksum(ByteBuffer content) {
-    CRC32C crc = new CRC32C();
-    crc.update(content.array(), CHECKSUM_BYTES, content.capacity() - CHECKSUM_BYTES);
-    return (int) crc.getValue();
+    return DiskFiles.crc32c(content.slice(CHECKSUM_BYTES, content.limit() - CHECKSUM_BYTES));
   }
 
   private void load(ByteBuffer content) {

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.apply;
 
+import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFullException;
@@ -11,8 +12,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,42 +26,22 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotWorker implements SnapshotExchange.Listener {
   private static final Logger log = LoggerFactory.getLogger(SnapshotWorker.class);
 
-  private sealed interface Job {
-    record Find(int group, int peer, long term, long minIndex) implements Job {}
-
-    record Publish(int group, String staging, SnapshotMeta base, long stampMillis) implements Job {}
-
-    record Send(int group, int peer, long term, StoredSnapshot snapshot) implements Job {}
-
-    record Discard(String staging) implements Job {}
-
-    record Installed(int group, long index) implements Job {}
-  }
-
   private final Disk disk;
   private final ApplyEvent.Listener listener;
   private final SnapshotExchange exchange;
-  private final SortedMap<Integer, SnapshotStore> stores = new TreeMap<>();
-  private final ArrayDeque<Job> jobs = new ArrayDeque<>();
+  private final ArrayDeque<Runnable> jobs = new ArrayDeque<>();
   private volatile Runnable wakeUp = () -> {};
 
   private boolean failed;
 
-  @FunctionalInterface
-  public interface ExchangeFactory {
-    SnapshotExchange create(SnapshotExchange.Listener listener);
-  }
-
-  public SnapshotWorker(Disk disk, ApplyEvent.Listener listener, ExchangeFactory exchange) {
-    this.disk = disk;
+  public SnapshotWorker(
+      int self,
+      NodeEnvironment env,
+      SnapshotExchange.Options options,
+      ApplyEvent.Listener listener) {
+    this.disk = env.disk();
     this.listener = listener;
-    this.exchange = exchange.create(this);
-  }
-
-  /** Called only before the node starts. */
-  public void register(int group, SnapshotStore store) {
-    stores.put(group, store);
-    exchange.register(group, store);
+    this.exchange = new SnapshotExchange(self, disk, env.clock(), env.transport(), options, this);
   }
 
   public SnapshotExchange exchange() {
@@ -76,27 +55,27 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
 
   /** Finds or creates a snapshot at {@code minIndex} or later, for a peer. */
   public void find(int group, int peer, long term, long minIndex) {
-    add(new Job.Find(group, peer, term, minIndex));
+    add(() -> sendOrStage(group, peer, term, minIndex));
   }
 
   public void publish(int group, String staging, SnapshotMeta base, long stampMillis) {
-    add(new Job.Publish(group, staging, base, stampMillis));
+    add(() -> publishNow(group, staging, base, stampMillis));
   }
 
   public void send(int group, int peer, long term, StoredSnapshot snapshot) {
-    add(new Job.Send(group, peer, term, snapshot));
+    add(() -> exchange.send(group, peer, term, snapshot));
   }
 
   public void discard(String staging) {
-    add(new Job.Discard(staging));
+    add(() -> delete(staging));
   }
 
   /** The state machine has installed the snapshot at {@code index}: older ones can be deleted. */
   public void installed(int group, long index) {
-    add(new Job.Installed(group, index));
+    add(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));
   }
 
-  private void add(Job job) {
+  private void add(Runnable job) {
     synchronized (jobs) {
       jobs.add(job);
     }
@@ -109,7 +88,10 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       return Long.MAX_VALUE;
     }
     try {
-      return work();
+      for (Runnable job = poll(); job != null; job = poll()) {
+        job.run();
+      }
+      return exchange.pass();
     } catch (UncheckedIOException e) {
       // After a disk failure nothing on the disk is retried (H32).
       failed = true;
@@ -118,70 +100,45 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     }
   }
 
-  private long work() {
-    for (Job job = poll(); job != null; job = poll()) {
-      switch (job) {
-        case Job.Find find -> find(find);
-        case Job.Publish publish -> publish(publish);
-        case Job.Send send ->
-            exchange.send(send.group(), send.peer(), send.term(), send.snapshot());
-        case Job.Discard discarded -> delete(discarded.staging());
-        case Job.Installed installed ->
-            prune(installed.group(), () -> store(installed.group()).pruneBefore(installed.index()));
-      }
-    }
-    return exchange.pass();
-  }
-
-  private @Nullable Job poll() {
+  private @Nullable Runnable poll() {
     synchronized (jobs) {
       return jobs.poll();
     }
   }
 
-  private SnapshotStore store(int group) {
-    SnapshotStore store = stores.get(group);
-    if (store == null) {
-      throw new IllegalStateException("no snapshot store for group " + group);
-    }
-    return store;
-  }
-
-  private void find(Job.Find find) {
-    Optional<StoredSnapshot> latest = store(find.group()).latest();
-    if (latest.isPresent() && latest.get().base().index() >= find.minIndex()) {
-      exchange.send(find.group(), find.peer(), find.term(), latest.get());
+  private void sendOrStage(int group, int peer, long term, long minIndex) {
+    Optional<StoredSnapshot> latest = exchange.store(group).latest();
+    if (latest.isPresent() && latest.get().base().index() >= minIndex) {
+      exchange.send(group, peer, term, latest.get());
       return;
     }
     try {
-      String staging = store(find.group()).newStagingDirectory();
-      listener.onEvent(new ApplyEvent.CheckpointWanted(find.group(), find.peer(), staging));
+      String staging = exchange.store(group).newStagingDirectory();
+      listener.onEvent(new ApplyEvent.CheckpointWanted(group, peer, staging));
     } catch (IOException e) {
-      mustNotBeTheDisk(e);
-      log.warn("group {}: no folder for a checkpoint", find.group(), e);
-      listener.onEvent(new ApplyEvent.SnapshotFailed(find.group(), "no folder: " + e.getMessage()));
+      throwIfDiskFailed(e);
+      log.warn("group {}: no folder for a checkpoint", group, e);
+      listener.onEvent(new ApplyEvent.SnapshotFailed(group, "no folder: " + e.getMessage()));
     }
   }
 
-  private void publish(Job.Publish publish) {
-    SnapshotStore store = store(publish.group());
+  private void publishNow(int group, String staging, SnapshotMeta base, long stampMillis) {
+    SnapshotStore store = exchange.store(group);
     try {
-      StoredSnapshot snapshot =
-          store.publish(publish.staging(), publish.base(), publish.stampMillis());
-      listener.onEvent(new ApplyEvent.SnapshotPublished(publish.group(), snapshot));
+      StoredSnapshot snapshot = store.publish(staging, base, stampMillis);
+      listener.onEvent(new ApplyEvent.SnapshotPublished(group, snapshot));
     } catch (IOException e) {
-      mustNotBeTheDisk(e);
-      log.warn("group {}: snapshot at {} not stored", publish.group(), publish.base().index(), e);
-      delete(publish.staging());
-      listener.onEvent(
-          new ApplyEvent.SnapshotFailed(publish.group(), "not stored: " + e.getMessage()));
+      throwIfDiskFailed(e);
+      log.warn("group {}: snapshot at {} not stored", group, base.index(), e);
+      delete(staging);
+      listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not stored: " + e.getMessage()));
       return;
     }
-    prune(publish.group(), () -> store.prune(1));
+    prune(group, () -> store.prune(1));
   }
 
   /** A full disk and a damaged snapshot are tolerated; any other failure stops the node. */
-  private static void mustNotBeTheDisk(IOException failure) {
+  private static void throwIfDiskFailed(IOException failure) {
     if (!(failure instanceof SnapshotDamagedException) && !DiskFullException.isCauseOf(failure)) {
       throw new UncheckedIOException(failure);
     }
@@ -195,7 +152,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     try {
       pruning.run();
     } catch (IOException e) {
-      mustNotBeTheDisk(e);
+      throwIfDiskFailed(e);
       // The next snapshot deletes them.
       log.warn("group {}: old snapshots not deleted", group, e);
     }
@@ -206,7 +163,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     try {
       disk.deleteRecursively(staging);
     } catch (IOException e) {
-      mustNotBeTheDisk(e);
+      throwIfDiskFailed(e);
       // The store deletes remaining staging folders at the next start.
       log.warn("staging folder {} not deleted", staging, e);
     }
@@ -214,7 +171,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
 
   @Override
   public void received(int group, int from, long term, SnapshotMeta base) {
-    Optional<StoredSnapshot> latest = store(group).latest();
+    Optional<StoredSnapshot> latest = exchange.store(group).latest();
     if (latest.isEmpty() || latest.get().base().index() != base.index()) {
       // The store has a newer snapshot: this replica is ahead of what the sender assumed.
       log.info("group {}: received snapshot at {} is not the newest here", group, base.index());

@@ -21,7 +21,7 @@ public final class StateMachineHandle {
   /** Queries for an index that is not applied yet, in order of arrival. */
   final ArrayDeque<ApplierWork.Query> waiting = new ArrayDeque<>();
 
-  final BlockedApplies held = new BlockedApplies();
+  final BlockedApplies blocked = new BlockedApplies();
 
   /** Whether the loop has been notified that the disk is full. */
   boolean waitsForRoom;

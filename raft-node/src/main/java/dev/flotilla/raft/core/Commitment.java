@@ -38,11 +38,8 @@ final class Commitment {
     }
     if (index > log.lastIndex()) {
       throw new IllegalStateException(
-          "commit of "
-              + index
-              + " beyond the log's end "
-              + log.lastIndex()
-              + ": entries this replica acknowledged are gone");
+          "commit of %s beyond the log's end %s: entries this replica acknowledged are gone"
+              .formatted(index, log.lastIndex()));
     }
     commitIndex = index;
     return true;

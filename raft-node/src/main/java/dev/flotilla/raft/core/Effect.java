@@ -79,10 +79,10 @@ public sealed interface Effect {
    * A message came from a replica of {@code node} that is not the registered one (H50). Emitted
    * once per replica, and at a limited rate when several alternate.
    *
-   * @param bound the registered incarnation
+   * @param registered the incarnation in the membership
    * @param incarnation the sender's
    */
-  record UnknownPeerHeard(int node, long bound, long incarnation) implements Effect {}
+  record UnknownPeerHeard(int node, long registered, long incarnation) implements Effect {}
 
   /**
    * A peer reports that the committed membership at {@code index} excludes this node, which was

@@ -119,7 +119,7 @@ final class Election {
     hastyUntilNanos = replica.nowNanos + replica.options.electionTimeoutMaxNanos();
     long spread = replica.options.leaderLostElectionNanos();
     long wait = draw(0, spread) + (afterOthers ? spread : 0);
-    deadlineNanos = Math.min(deadlineNanos, bound(replica.nowNanos + wait));
+    deadlineNanos = Math.min(deadlineNanos, notBeforeLeaseEnd(replica.nowNanos + wait));
   }
 
   void tick() {
@@ -252,8 +252,8 @@ final class Election {
   /** Handles a request of the current term. */
   void onVoteRequest(VoteRequest request) {
     boolean free =
-        replica.ballot.vote() == request.from()
-            || (replica.ballot.vote() == HardState.NO_VOTE && replica.leader == 0);
+        replica.voteState.vote() == request.from()
+            || (replica.voteState.vote() == HardState.NO_VOTE && replica.leader == 0);
     boolean grant =
         free
             && replica.mayVote()
@@ -262,7 +262,7 @@ final class Election {
       if (replica.role == Role.PRE_CANDIDATE) {
         roles.toFollower(replica.term(), 0);
       }
-      replica.ballot.voteFor(request.from());
+      replica.voteState.voteFor(request.from());
       await(drawRetry());
     }
     replica.out.sendWhenDurable(new VoteReply(replica.self, request.from(), replica.term(), grant));
@@ -330,11 +330,11 @@ final class Election {
   }
 
   private void await(long nanos) {
-    deadlineNanos = bound(replica.nowNanos + nanos);
+    deadlineNanos = notBeforeLeaseEnd(replica.nowNanos + nanos);
   }
 
   /** A campaign is a vote for oneself, so the promise behind a lease delays it too. */
-  private long bound(long deadline) {
+  private long notBeforeLeaseEnd(long deadline) {
     return replica.options.leaseReads()
         ? Math.max(deadline, leaderContactNanos + replica.options.electionTimeoutMinNanos())
         : deadline;

@@ -111,12 +111,8 @@ final class FollowerHandler {
         return false;
       }
       throw new IllegalStateException(
-          "entry "
-              + index
-              + " is committed here and contradicted by leader "
-              + request.from()
-              + " of term "
-              + request.term());
+          "entry %s is committed here and contradicted by leader %s of term %s"
+              .formatted(index, request.from(), request.term()));
     }
     if (index <= log.lastIndex()) {
       log.truncateFrom(index);

@@ -11,12 +11,7 @@ public sealed interface Input {
    *
    * @param incarnation of the replica that sent it (H50); 0 for none
    */
-  record Receive(Message message, long incarnation) implements Input {
-    /** From a replica without an incarnation. */
-    public Receive(Message message) {
-      this(message, 0);
-    }
-  }
+  record Receive(Message message, long incarnation) implements Input {}
 
   /**
    * A client proposes a command.

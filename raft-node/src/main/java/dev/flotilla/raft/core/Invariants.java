@@ -28,7 +28,9 @@ final class Invariants {
 
     require(term >= termBefore, "the term never goes back");
     require(
-        term > termBefore || voteBefore == HardState.NO_VOTE || replica.ballot.vote() == voteBefore,
+        term > termBefore
+            || voteBefore == HardState.NO_VOTE
+            || replica.voteState.vote() == voteBefore,
         "a vote is kept for the whole term");
     require(commit >= commitBefore, "the commit index never goes back");
     require(commit <= log.lastIndex(), "what is committed is in the log");
@@ -45,7 +47,7 @@ final class Invariants {
   }
 
   private void checkRole() {
-    boolean selfVoted = replica.ballot.vote() == replica.self;
+    boolean selfVoted = replica.voteState.vote() == replica.self;
     switch (replica.role) {
       case LEADER -> {
         require(replica.leader == replica.self, "a leader knows itself as the leader");
@@ -75,7 +77,7 @@ final class Invariants {
 
   private void remember() {
     termBefore = replica.term();
-    voteBefore = replica.ballot.vote();
+    voteBefore = replica.voteState.vote();
     commitBefore = replica.commitment.index();
     lastIndexBefore = replica.log.lastIndex();
     ledBefore = replica.isLeader();
@@ -84,23 +86,16 @@ final class Invariants {
   private void require(boolean holds, String rule) {
     if (!holds) {
       throw new IllegalStateException(
-          "broken: "
-              + rule
-              + " (node "
-              + replica.self
-              + ", "
-              + replica.role
-              + ", term "
-              + replica.term()
-              + ", commit "
-              + replica.commitment.index()
-              + ", log "
-              + replica.log.base().index()
-              + ".."
-              + replica.log.lastIndex()
-              + ", durable "
-              + replica.log.durableIndex()
-              + ")");
+          "broken: %s (node %s, %s, term %s, commit %s, log %s..%s, durable %s)"
+              .formatted(
+                  rule,
+                  replica.self,
+                  replica.role,
+                  replica.term(),
+                  replica.commitment.index(),
+                  replica.log.base().index(),
+                  replica.log.lastIndex(),
+                  replica.log.durableIndex()));
     }
   }
 }

@@ -106,10 +106,10 @@ public record Membership(
   }
 
   public boolean areAllRegistered() {
-    return areBound(voters) && areBound(outgoingVoters) && areBound(learners);
+    return areRegistered(voters) && areRegistered(outgoingVoters) && areRegistered(learners);
   }
 
-  private boolean areBound(Set<Integer> nodes) {
+  private boolean areRegistered(Set<Integer> nodes) {
     for (int node : nodes) {
       if (incarnationOf(node) == 0) {
         return false;

@@ -44,14 +44,17 @@ public final class MembershipCodec {
    * @throws IllegalArgumentException when the bytes are not a membership
    */
   public static Membership decode(byte[] payload) {
-    Cursor in = new Cursor(payload);
-    int version = payload.length == 0 ? 0 : payload[in.position++];
-    if (version != VERSION) {
+    return decode(ByteBuffer.wrap(payload));
+  }
+
+  /** Decodes the remaining bytes of the buffer. */
+  public static Membership decode(ByteBuffer in) {
+    if (!in.hasRemaining() || in.get() != VERSION) {
       throw new IllegalArgumentException("membership of an unknown version");
     }
     Membership membership =
         new Membership(readNodes(in), readNodes(in), readNodes(in), readNodes(in), readMembers(in));
-    if (in.position != payload.length) {
+    if (in.hasRemaining()) {
       throw new IllegalArgumentException("membership with trailing bytes");
     }
     return membership;
@@ -66,21 +69,6 @@ public final class MembershipCodec {
     }
   }
 
-  public static Membership decode(ByteBuffer from) {
-    byte[] payload = new byte[from.remaining()];
-    from.get(payload);
-    return decode(payload);
-  }
-
-  private static final class Cursor {
-    private final byte[] bytes;
-    private int position;
-
-    Cursor(byte[] bytes) {
-      this.bytes = bytes;
-    }
-  }
-
   private static void writeNodes(ByteArrayOutputStream out, Set<Integer> nodes) {
     writeInt(out, nodes.size());
     for (int node : nodes) {
@@ -88,7 +76,7 @@ public final class MembershipCodec {
     }
   }
 
-  private static Set<Integer> readNodes(Cursor in) {
+  private static Set<Integer> readNodes(ByteBuffer in) {
     int count = readInt(in);
     if (count > MAX_NODES) {
       throw new IllegalArgumentException("membership of " + count + " nodes");
@@ -116,7 +104,7 @@ public final class MembershipCodec {
     writeInt(out, member.replaces());
   }
 
-  private static SortedMap<Integer, Member> readMembers(Cursor in) {
+  private static SortedMap<Integer, Member> readMembers(ByteBuffer in) {
     int count = readInt(in);
     if (count > MAX_NODES) {
       throw new IllegalArgumentException("membership of " + count + " members");
@@ -135,20 +123,21 @@ public final class MembershipCodec {
     return members;
   }
 
-  private static String readText(Cursor in) {
+  private static String readText(ByteBuffer in) {
     int length = readInt(in);
-    if (length > in.bytes.length - in.position) {
+    if (length > in.remaining()) {
       throw new IllegalArgumentException("membership cut short");
     }
-    in.position += length;
-    return new String(in.bytes, in.position - length, length, StandardCharsets.UTF_8);
+    byte[] text = new byte[length];
+    in.get(text);
+    return new String(text, StandardCharsets.UTF_8);
   }
 
-  private static int readByte(Cursor in) {
-    if (in.position == in.bytes.length) {
+  private static int readByte(ByteBuffer in) {
+    if (!in.hasRemaining()) {
       throw new IllegalArgumentException("membership cut short");
     }
-    return in.bytes[in.position++] & 0xff;
+    return in.get() & 0xff;
   }
 
   private static void writeInt(ByteArrayOutputStream out, int value) {
@@ -160,15 +149,12 @@ public final class MembershipCodec {
     out.write(rest);
   }
 
-  private static int readInt(Cursor in) {
+  private static int readInt(ByteBuffer in) {
     long value = 0;
     for (int shift = 0; shift < 35; shift += 7) {
-      if (in.position == in.bytes.length) {
-        throw new IllegalArgumentException("membership cut short");
-      }
-      int next = in.bytes[in.position++];
+      int next = readByte(in);
       value |= (long) (next & 0x7f) << shift;
-      if (next >= 0) {
+      if (next <= 0x7f) {
         if (value > Integer.MAX_VALUE) {
           break;
         }

@@ -153,10 +153,10 @@ final class MembershipHistory {
    * holds only while no member is, and not for a replica that replaces a lost one.
    */
   private static boolean means(Membership membership, int node, ReplicaIdentity identity) {
-    long bound = membership.incarnationOf(node);
-    return bound == 0
+    long registered = membership.incarnationOf(node);
+    return registered == 0
         ? !membership.isInitialised() && !identity.replacement()
-        : bound == identity.incarnation();
+        : registered == identity.incarnation();
   }
 
   void append(long index, Membership membership) {

@@ -97,7 +97,7 @@ final class MembershipReconciler {
     if (!change.isSettled() || transfer.isUnderWay()) {
       return;
     }
-    Membership next = bound(membership);
+    Membership next = withRegistered(membership);
     if (next == null) {
       next = withReplaced(membership);
     }
@@ -109,7 +109,7 @@ final class MembershipReconciler {
     }
   }
 
-  private @Nullable Membership bound(Membership membership) {
+  private @Nullable Membership withRegistered(Membership membership) {
     // The common case, checked at every heartbeat and commit.
     if (replica.identity.incarnation() == 0 || membership.areAllRegistered()) {
       return null;
@@ -132,15 +132,15 @@ final class MembershipReconciler {
 
   /** Whether the group may be initialised although some voters have not been heard. */
   private boolean mayInitialise(Membership next) {
-    int bound = 0;
+    int registered = 0;
     for (int voter : next.voters()) {
-      bound += next.incarnationOf(voter) != 0 ? 1 : 0;
+      registered += next.incarnationOf(voter) != 0 ? 1 : 0;
     }
     boolean newcomerWaits =
         next.learners().stream().anyMatch(learner -> next.member(learner).promote());
     int majority = next.voters().size() / 2 + 1;
     return replica.nowNanos >= registrationNanos
-        && bound >= (newcomerWaits ? majority : majority + 1);
+        && registered >= (newcomerWaits ? majority : majority + 1);
   }
 
   private long heardAs(int node) {

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
  * or entry of a term is emitted ahead of the term itself (H10, H13).
  */
 final class Outbox {
-  private final VoteState ballot;
+  private final VoteState voteState;
   private @Nullable Effects effects;
 
-  Outbox(VoteState ballot) {
-    this.ballot = ballot;
+  Outbox(VoteState voteState) {
+    this.voteState = voteState;
   }
 
   void open(Effects target) {
@@ -24,7 +24,7 @@ final class Outbox {
   }
 
   void emit(Effect effect) {
-    writeBallot();
+    persistHardState();
     deliver(effect);
   }
 
@@ -37,9 +37,9 @@ final class Outbox {
     emit(new Effect.Send(message, Durability.AFTER_DURABLE));
   }
 
-  void writeBallot() {
-    if (ballot.isUnwritten()) {
-      deliver(new Effect.PersistHardState(ballot.write()));
+  void persistHardState() {
+    if (voteState.isUnwritten()) {
+      deliver(new Effect.PersistHardState(voteState.write()));
     }
   }
 

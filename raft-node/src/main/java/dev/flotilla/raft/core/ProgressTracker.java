@@ -51,10 +51,10 @@ final class ProgressTracker {
     wanted.remove(replica.self);
     List<Progress> updated = new ArrayList<>(wanted.size());
     for (int node : wanted) {
-      long bound = (effective.contains(node) ? effective : committed).incarnationOf(node);
+      long registered = (effective.contains(node) ? effective : committed).incarnationOf(node);
       Progress known = find(node);
-      boolean same = known != null && (bound == 0 || bound == known.incarnation);
-      updated.add(known != null && same ? known : fresh(node, bound));
+      boolean same = known != null && (registered == 0 || registered == known.incarnation);
+      updated.add(known != null && same ? known : fresh(node, registered));
     }
     all = List.copyOf(updated);
   }
@@ -68,7 +68,7 @@ final class ProgressTracker {
    * An unregistered member sent a message. If it comes from another replica than before, the
    * progress of the earlier one says nothing about it and starts anew.
    */
-  void heardUnbound(int node, long incarnation) {
+  void heardUnregistered(int node, long incarnation) {
     Progress known = find(node);
     if (known == null || incarnation == 0 || known.incarnation == incarnation) {
       return;

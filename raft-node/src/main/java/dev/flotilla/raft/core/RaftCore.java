@@ -36,11 +36,7 @@ public final class RaftCore {
    * @param identity which replica of its node this is
    */
   public record Recovered(
-      HardState hardState, LogReader log, long applied, ReplicaIdentity identity) {
-    public Recovered(HardState hardState, LogReader log, long applied) {
-      this(hardState, log, applied, ReplicaIdentity.NONE);
-    }
-  }
+      HardState hardState, LogReader log, long applied, ReplicaIdentity identity) {}
 
   private final ReplicaState replica;
   private final Roles roles;
@@ -52,13 +48,13 @@ public final class RaftCore {
   private final LeadershipTransfer transfer;
   private final ReadIndex reads;
   private final Election election;
-  private final FollowerHandler following;
+  private final FollowerHandler follower;
   private final LogComparison comparison;
   private final ConfigChange configChange;
-  private final MembershipReconciler upkeep;
+  private final MembershipReconciler reconciler;
   private final StaleReplicaFilter staleReplicas;
   private final Invariants invariants;
-  private final SoftState announcements;
+  private final SoftState softState;
 
   /** Cached between steps: a node with many groups asks for it all the time. */
   private long deadlineNanos;
@@ -78,11 +74,8 @@ public final class RaftCore {
     MembershipHistory memberships = MembershipHistory.recover(recovered.log(), log);
     if (recovered.applied() > log.lastIndex()) {
       throw new IllegalStateException(
-          "the state machine covers "
-              + recovered.applied()
-              + " but the log ends at "
-              + log.lastIndex()
-              + ": a part of the log is missing");
+          "the state machine covers %s but the log ends at %s: a part of the log is missing"
+              .formatted(recovered.applied(), log.lastIndex()));
     }
     if (recovered.hardState().term() < log.lastTerm()) {
       throw new IllegalStateException(
@@ -113,12 +106,12 @@ public final class RaftCore {
     reads = new ReadIndex(replica, rounds, transfer);
     election = new Election(replica, roles);
     comparison = new LogComparison(replica, followers);
-    following = new FollowerHandler(replica, election, roles, comparison);
+    follower = new FollowerHandler(replica, election, roles, comparison);
     configChange = new ConfigChange(replica, followers, rounds, replication, transfer, roles);
-    upkeep = new MembershipReconciler(replica, followers, transfer, configChange);
+    reconciler = new MembershipReconciler(replica, followers, transfer, configChange);
     staleReplicas = new StaleReplicaFilter(replica, followers);
     replica.role = passiveRole();
-    announcements = new SoftState(replica);
+    softState = new SoftState(replica);
     invariants = new Invariants(replica, followers);
     lastStepNanos = nowNanos;
   }
@@ -143,10 +136,10 @@ public final class RaftCore {
     noticePause();
     handle(input);
     quiescence.after(input);
-    replica.out.writeBallot();
+    replica.out.persistHardState();
     replica.commitment.announce(replica.log, replica.out);
     refreshPassiveRole();
-    announcements.announceChanges();
+    softState.announceChanges();
     invariants.check();
     replica.out.close();
     lastStepNanos = nowNanos;
@@ -202,7 +195,7 @@ public final class RaftCore {
     }
     transfer.onHeartbeat();
     snapshots.compactNow();
-    upkeep.advance();
+    reconciler.advance();
   }
 
   private void propose(Input.Propose input) {
@@ -242,7 +235,7 @@ public final class RaftCore {
       reads.onCommit();
       configChange.onCommit();
       if (replica.isLeader()) {
-        upkeep.advance();
+        reconciler.advance();
       }
     }
   }
@@ -256,7 +249,7 @@ public final class RaftCore {
     }
     // Below the snapshot's own term after such a step, this replica waits for the next attempt.
     if (!replica.isLeader() && received.base().term() <= replica.term()) {
-      following.onSnapshot(received.from(), received.base());
+      follower.onSnapshot(received.from(), received.base());
     }
   }
 
@@ -318,12 +311,12 @@ public final class RaftCore {
       }
       case AppendEntries request -> {
         if (admitsFromLeader(request, known)) {
-          following.onAppend(request, incarnation);
+          follower.onAppend(request, incarnation);
         }
       }
       case Heartbeat heartbeat -> {
         if (admitsFromLeader(heartbeat, known)) {
-          following.onHeartbeat(heartbeat, incarnation);
+          follower.onHeartbeat(heartbeat, incarnation);
         }
       }
       case Message.TimeoutNow request -> {
@@ -370,7 +363,7 @@ public final class RaftCore {
    */
   private boolean admitsFromLeader(Message message, boolean known) {
     if (message.term() < replica.term()) {
-      following.answerStaleLeader(message);
+      follower.answerStaleLeader(message);
       return false;
     }
     if (!known && replica.leader != message.from() && election.isLoyal()) {
@@ -441,7 +434,7 @@ public final class RaftCore {
     public void toFollower(long term, int leader) {
       boolean led = replica.isLeader();
       if (term > replica.term()) {
-        replica.ballot.advanceTo(term);
+        replica.voteState.advanceTo(term);
         election.newTerm();
       }
       replica.role = passiveRole();
@@ -470,9 +463,9 @@ public final class RaftCore {
     @Override
     public void toCandidate() {
       election.campaignEnded();
-      replica.ballot.advanceTo(replica.term() + 1);
+      replica.voteState.advanceTo(replica.term() + 1);
       election.newTerm();
-      replica.ballot.voteFor(replica.self);
+      replica.voteState.voteFor(replica.self);
       replica.role = Role.CANDIDATE;
       replica.leader = 0;
     }
@@ -485,7 +478,7 @@ public final class RaftCore {
       followers.start();
       rounds.start();
       configChange.start();
-      upkeep.start();
+      reconciler.start();
       replication.start();
       transfer.leaderKnown(replica.self);
     }
@@ -549,6 +542,11 @@ public final class RaftCore {
     return replica.log.chainAt(index);
   }
 
+  /** The membership effective at {@code index}, which is not below the log's base. */
+  public Membership membershipAt(long index) {
+    return replica.memberships.at(index);
+  }
+
   /** Whether the log names this replica of the node as a member. */
   public boolean knows(int node, long incarnation) {
     return replica.knows(node, incarnation);
@@ -564,12 +562,12 @@ public final class RaftCore {
     long membershipIndex = Math.max(replica.memberships.effectiveIndex(), log.base().index());
     List<CoreStatus.PeerStatus> peers =
         followers.all().stream()
-            .map(each -> each.status(nowNanos, upkeep.isFit(each.node)))
+            .map(each -> each.status(nowNanos, reconciler.isFit(each.node)))
             .toList();
     return new CoreStatus(
         replica.role,
         replica.term(),
-        replica.ballot.vote(),
+        replica.voteState.vote(),
         replica.leader,
         replica.commitment.index(),
         replica.commitment.appliedIndex(),

@@ -8,7 +8,7 @@ final class ReplicaState {
   final ReplicaIdentity identity;
   final RaftOptions options;
   final RandomGenerator random;
-  final VoteState ballot;
+  final VoteState voteState;
   final EntryLog log;
   final MembershipHistory memberships;
   final Commitment commitment;
@@ -37,7 +37,7 @@ final class ReplicaState {
       ReplicaIdentity identity,
       RaftOptions options,
       RandomGenerator random,
-      VoteState ballot,
+      VoteState voteState,
       EntryLog log,
       MembershipHistory memberships,
       Commitment commitment,
@@ -46,11 +46,11 @@ final class ReplicaState {
     this.identity = identity;
     this.options = options;
     this.random = random;
-    this.ballot = ballot;
+    this.voteState = voteState;
     this.log = log;
     this.memberships = memberships;
     this.commitment = commitment;
-    this.out = new Outbox(ballot);
+    this.out = new Outbox(voteState);
     this.nowNanos = nowNanos;
   }
 
@@ -59,7 +59,7 @@ final class ReplicaState {
   }
 
   long term() {
-    return ballot.term();
+    return voteState.term();
   }
 
   Quorum quorum() {
@@ -135,8 +135,8 @@ final class ReplicaState {
     if (membership == null) {
       return !memberships.effective().isEmpty() && !identity.replacement();
     }
-    long bound = membership.incarnationOf(self);
-    return bound == 0 ? !identity.replacement() : bound == identity.incarnation();
+    long registered = membership.incarnationOf(self);
+    return registered == 0 ? !identity.replacement() : registered == identity.incarnation();
   }
 
   /** Whether the membership known to be committed, or a later one, contains the node. */
@@ -164,8 +164,8 @@ final class ReplicaState {
    */
   boolean voteCounts(int node, long incarnation) {
     Membership membership = memberships.effective();
-    long bound = membership.incarnationOf(node);
-    return bound == 0 ? !membership.isInitialised() : bound == incarnation;
+    long registered = membership.incarnationOf(node);
+    return registered == 0 ? !membership.isInitialised() : registered == incarnation;
   }
 
   /**
@@ -175,8 +175,8 @@ final class ReplicaState {
    */
   boolean speaksFor(int node, long incarnation) {
     Membership membership = memberships.lastHolding(node, commitment.index());
-    long bound = membership == null ? 0 : membership.incarnationOf(node);
-    return bound == 0 || bound == incarnation;
+    long registered = membership == null ? 0 : membership.incarnationOf(node);
+    return registered == 0 || registered == incarnation;
   }
 
   MembershipStatus membershipStatus() {
@@ -189,8 +189,9 @@ final class ReplicaState {
     if (membership == null || gone || isToldRemoved()) {
       return MembershipStatus.REMOVED;
     }
-    long bound = membership.incarnationOf(self);
-    boolean meant = bound == 0 ? !identity.replacement() : bound == identity.incarnation();
+    long registered = membership.incarnationOf(self);
+    boolean meant =
+        registered == 0 ? !identity.replacement() : registered == identity.incarnation();
     return meant ? MembershipStatus.MEMBER : MembershipStatus.REPLACED;
   }
 
@@ -199,6 +200,6 @@ final class ReplicaState {
    * current (H1).
    */
   boolean committedInTerm() {
-    return log.termAt(commitment.index()) == ballot.term();
+    return log.termAt(commitment.index()) == voteState.term();
   }
 }

@@ -34,7 +34,7 @@ final class StaleReplicaFilter {
     if (progress != null) {
       progress.heardItself();
       if (replica.memberships.effective().incarnationOf(node) == 0) {
-        followers.heardUnbound(node, incarnation);
+        followers.heardUnregistered(node, incarnation);
       }
     }
     return true;
@@ -55,8 +55,8 @@ final class StaleReplicaFilter {
     if (due) {
       told.put(node, new Told(incarnation, replica.nowNanos));
       Membership membership = replica.memberships.lastHolding(node, replica.commitment.index());
-      long bound = membership == null ? 0 : membership.incarnationOf(node);
-      replica.out.emit(new Effect.UnknownPeerHeard(node, bound, incarnation));
+      long registered = membership == null ? 0 : membership.incarnationOf(node);
+      replica.out.emit(new Effect.UnknownPeerHeard(node, registered, incarnation));
     }
   }
 }

@@ -46,15 +46,11 @@ public final class DirectoryLock implements AutoCloseable {
     if (!HELD.add(real)) {
       throw new DirectoryInUseException(directory, Long.toString(ProcessHandle.current().pid()));
     }
-    boolean acquired = false;
     try {
-      DirectoryLock lock = lock(directory, real);
-      acquired = true;
-      return lock;
-    } finally {
-      if (!acquired) {
-        HELD.remove(real);
-      }
+      return lock(directory, real);
+    } catch (IOException | RuntimeException e) {
+      HELD.remove(real);
+      throw e;
     }
   }
 
@@ -65,7 +61,6 @@ public final class DirectoryLock implements AutoCloseable {
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);
-    boolean locked = false;
     try {
       FileLock lock = channel.tryLock();
       if (lock == null) {
@@ -74,12 +69,10 @@ public final class DirectoryLock implements AutoCloseable {
       String pid = ProcessHandle.current().pid() + "\n";
       channel.truncate(0);
       channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
-      locked = true;
       return new DirectoryLock(real, channel);
-    } finally {
-      if (!locked) {
-        channel.close();
-      }
+    } catch (IOException | RuntimeException e) {
+      DiskFiles.closeAfter(e, channel);
+      throw e;
     }
   }
 

@@ -1,8 +1,7 @@
 package dev.flotilla.raft.env;
 
 import java.io.IOException;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import java.util.regex.Pattern;
 
 /**
  * The disk is full. Unlike other I/O failures this one is temporary: the write can be retried
@@ -12,7 +11,8 @@ public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
 
   /** Linux error messages, as libraries pass them on. */
-  private static final String[] WORDS = {"no space left on device", "disk quota exceeded"};
+  private static final Pattern MESSAGES =
+      Pattern.compile("no space left on device|disk quota exceeded", Pattern.CASE_INSENSITIVE);
 
   /** Guards against a cycle of causes. */
   private static final int MAX_CAUSES = 16;
@@ -29,23 +29,11 @@ public final class DiskFullException extends IOException {
   public static boolean isCauseOf(Throwable failure) {
     Throwable at = failure;
     for (int i = 0; at != null && i < MAX_CAUSES; i++) {
-      if (at instanceof DiskFullException || saysSo(at.getMessage())) {
+      if (at instanceof DiskFullException
+          || MESSAGES.matcher(String.valueOf(at.getMessage())).find()) {
         return true;
       }
       at = at.getCause();
-    }
-    return false;
-  }
-
-  private static boolean saysSo(@Nullable String message) {
-    if (message == null) {
-      return false;
-    }
-    String text = message.toLowerCase(Locale.ROOT);
-    for (String word : WORDS) {
-      if (text.contains(word)) {
-        return true;
-      }
     }
     return false;
   }

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.Stream;
@@ -87,7 +86,7 @@ public final class NioDisk implements Disk {
   @Override
   public List<String> list(String directory) throws IOException {
     try (Stream<Path> names = Files.list(resolve(directory))) {
-      return names.map(NioDisk::name).sorted().toList();
+      return names.map(path -> String.valueOf(path.getFileName())).sorted().toList();
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (NotDirectoryException e) {
@@ -151,7 +150,7 @@ public final class NioDisk implements Disk {
       }
       missing.push(at);
     }
-    for (Path folder : new ArrayList<>(missing)) {
+    for (Path folder : missing) {
       try {
         Files.createDirectory(folder);
       } catch (FileAlreadyExistsException e) {
@@ -175,10 +174,5 @@ public final class NioDisk implements Disk {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }
-  }
-
-  private static String name(Path path) {
-    Path name = path.getFileName();
-    return name == null ? "" : name.toString();
   }
 }

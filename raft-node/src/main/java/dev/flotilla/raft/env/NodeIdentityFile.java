@@ -3,10 +3,9 @@ package dev.flotilla.raft.env;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.random.RandomGenerator;
-import java.util.zip.CRC32C;
 
 /**
  * The file that names the owner of a node's folder (H50): a few lines of text, the last one a
@@ -17,7 +16,6 @@ import java.util.zip.CRC32C;
  */
 public final class NodeIdentityFile {
   private static final String FILE_NAME = "IDENTITY";
-  private static final String STAGING_NAME = "IDENTITY.tmp";
   private static final String FIRST_LINE = "flotilla-node 1";
 
   private static final int MAX_BYTES = 4096;
@@ -93,17 +91,13 @@ public final class NodeIdentityFile {
             + (ready ? "ready" : "new")
             + "\n";
     byte[] bytes = (text + "crc32c " + checksum(text) + "\n").getBytes(StandardCharsets.UTF_8);
-    disk.delete(STAGING_NAME);
-    try (DiskFile file = disk.open(STAGING_NAME, Disk.OpenMode.CREATE_NEW)) {
-      file.write(0, ByteBuffer.wrap(bytes));
-      file.sync();
-    }
-    disk.rename(STAGING_NAME, FILE_NAME);
+    DiskFiles.writeAtomically(disk, FILE_NAME, ByteBuffer.wrap(bytes));
     disk.syncDirectory("");
   }
 
   private static NodeIdentityFile read(Disk disk, String clusterId, int node) throws IOException {
-    String text = readText(disk);
+    String text =
+        StandardCharsets.UTF_8.decode(DiskFiles.read(disk, FILE_NAME, MAX_BYTES)).toString();
     int lastLine = text.lastIndexOf("crc32c ");
     if (lastLine < 0
         || !text.substring(lastLine)
@@ -137,14 +131,6 @@ public final class NodeIdentityFile {
     return new NodeIdentityFile(disk, found, value(lines.get(4), "state").equals("ready"));
   }
 
-  private static String readText(Disk disk) throws IOException {
-    try (DiskFile file = disk.open(FILE_NAME, Disk.OpenMode.READ)) {
-      ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
-      file.read(0, bytes);
-      return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
-    }
-  }
-
   private static String value(String line, String name) throws NodeIdentityException {
     if (!line.startsWith(name + " ")) {
       throw new NodeIdentityException(FILE_NAME + " lacks '" + name + "'");
@@ -153,8 +139,6 @@ public final class NodeIdentityFile {
   }
 
   private static String checksum(String text) {
-    CRC32C crc = new CRC32C();
-    crc.update(text.getBytes(StandardCharsets.UTF_8));
-    return String.format(Locale.ROOT, "%08x", crc.getValue());
+    return HexFormat.of().toHexDigits(DiskFiles.crc32c(StandardCharsets.UTF_8.encode(text)));
   }
 }

@@ -79,7 +79,7 @@ final class BatchWriter {
   long entry(int group, Entry entry) throws IOException {
     return put(
         RecordType.ENTRY,
-        EntryKindCode.of(entry.kind()),
+        LogFormat.codeOf(entry.kind()),
         group,
         entry.term(),
         entry.index(),

@@ -95,23 +95,8 @@ final class EntryIndex {
 
   private void makeRoom() {
     int capacity = size < locations.length / 2 ? locations.length : locations.length * 2;
-    long[] movedLocations = new long[capacity];
-    int[] movedLengths = new int[capacity];
-    System.arraycopy(locations, head, movedLocations, 0, size);
-    System.arraycopy(lengths, head, movedLengths, 0, size);
-    locations = movedLocations;
-    lengths = movedLengths;
+    locations = Arrays.copyOfRange(locations, head, head + capacity);
+    lengths = Arrays.copyOfRange(lengths, head, head + capacity);
     head = 0;
-  }
-
-  @Override
-  public String toString() {
-    return "EntryIndex["
-        + firstIndex
-        + ".."
-        + lastIndex()
-        + " at "
-        + Arrays.toString(Arrays.copyOfRange(locations, head, head + Math.min(size, 8)))
-        + "]";
   }
 }

@@ -81,7 +81,7 @@ final class EntryReader {
   private Entry decode(ByteBuffer from, int at, int bytes, GroupState group, long index)
       throws LogDamagedException {
     Record record = Record.parse(from, at, at + bytes);
-    EntryKind kind = record == null ? null : EntryKindCode.kind(record.kind());
+    EntryKind kind = record == null ? null : LogFormat.kindOf(record.kind());
     if (record == null
         || kind == null
         || record.type() != RecordType.ENTRY

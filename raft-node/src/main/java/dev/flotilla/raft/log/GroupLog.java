@@ -4,26 +4,122 @@ import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.LogReader;
 import dev.flotilla.raft.core.SnapshotMeta;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 
 /** One group's part of the node's log. Writes are buffered until {@link WriteAheadLog#sync()}. */
-public interface GroupLog extends LogReader {
-  HardState hardState();
+public final class GroupLog implements LogReader {
+  private final WriteAheadLog log;
+  private final GroupState state;
+  private final BatchWriter writer;
+  private final EntryReader reader;
+
+  GroupLog(WriteAheadLog log, GroupState state, BatchWriter writer, EntryReader reader) {
+    this.log = log;
+    this.state = state;
+    this.writer = writer;
+    this.reader = reader;
+  }
+
+  @Override
+  public SnapshotMeta base() {
+    return state.base();
+  }
+
+  @Override
+  public long lastIndex() {
+    return state.lastIndex();
+  }
+
+  public HardState hardState() {
+    return state.hardState();
+  }
+
+  /** Bytes of this group's entries, which compaction could free. */
+  public long sizeBytes() {
+    return state.entries().sizeBytes();
+  }
+
+  @Override
+  public List<Entry> read(long from, long to, long maxBytes) {
+    log.checkUsable();
+    if (from > to || from <= state.base().index() || to > state.lastIndex()) {
+      throw new IllegalArgumentException(
+          "group %s: entries %s..%s of a log of %s..%s"
+              .formatted(state.group, from, to, state.base().index() + 1, state.lastIndex()));
+    }
+    try {
+      return reader.read(state, from, to, maxBytes);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 
   /**
    * Appends entries without a gap. If the first one's index exists, the tail from there on is
    * replaced.
    */
-  void append(List<Entry> entries);
+  public void append(List<Entry> entries) {
+    log.checkUsable(state);
+    if (entries.isEmpty()) {
+      return;
+    }
+    long first = entries.getFirst().index();
+    state.checkAppend(first);
+    for (int i = 1; i < entries.size(); i++) {
+      if (entries.get(i).index() != first + i) {
+        throw new IllegalArgumentException(
+            "group %s: entry %s stands where %s belongs"
+                .formatted(state.group, entries.get(i).index(), first + i));
+      }
+    }
+    if (first <= state.lastIndex()) {
+      state.truncateFrom(first);
+      log.markReclaimable();
+    }
+    try {
+      for (int i = 0; i < entries.size(); i++) {
+        Entry entry = entries.get(i);
+        state.append(writer.entry(state.group, entry), entry.payload().length);
+      }
+    } catch (IOException e) {
+      throw log.poisoned(e);
+    }
+  }
 
-  void setHardState(HardState hardState);
+  public void setHardState(HardState hardState) {
+    log.checkUsable(state);
+    try {
+      writer.hardState(state.group, hardState);
+    } catch (IOException e) {
+      throw log.poisoned(e);
+    }
+    state.setHardState(hardState);
+  }
 
   /** Removes everything up to the base; later entries stay. */
-  void compactTo(SnapshotMeta base);
+  public void compactTo(SnapshotMeta base) {
+    log.checkUsable(state);
+    state.checkCompact(base);
+    try {
+      writer.base(RecordType.COMPACT, state.group, base);
+    } catch (IOException e) {
+      throw log.poisoned(e);
+    }
+    state.compactTo(base);
+    log.markReclaimable();
+  }
 
   /** Empties the log, which then begins after the base: a snapshot replaced it. */
-  void resetTo(SnapshotMeta base);
-
-  /** Bytes of this group's entries, which compaction could free. */
-  long sizeBytes();
+  public void resetTo(SnapshotMeta base) {
+    log.checkUsable(state);
+    try {
+      writer.base(RecordType.RESET, state.group, base);
+    } catch (IOException e) {
+      throw log.poisoned(e);
+    }
+    state.resetTo(base);
+    log.markReclaimable();
+  }
 }

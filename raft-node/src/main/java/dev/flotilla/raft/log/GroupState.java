@@ -47,14 +47,8 @@ final class GroupState {
   void checkAppend(long index) {
     if (index <= base.index() || index > lastIndex() + 1) {
       throw new IllegalArgumentException(
-          "group "
-              + group
-              + ": entry "
-              + index
-              + " does not fit a log of "
-              + (base.index() + 1)
-              + ".."
-              + lastIndex());
+          "group %s: entry %s does not fit a log of %s..%s"
+              .formatted(group, index, base.index() + 1, lastIndex()));
     }
   }
 
@@ -69,14 +63,8 @@ final class GroupState {
   void checkCompact(SnapshotMeta newBase) {
     if (newBase.index() < base.index() || newBase.index() > lastIndex()) {
       throw new IllegalArgumentException(
-          "group "
-              + group
-              + ": base "
-              + newBase.index()
-              + " lies outside a log of "
-              + (base.index() + 1)
-              + ".."
-              + lastIndex());
+          "group %s: base %s lies outside a log of %s..%s"
+              .formatted(group, newBase.index(), base.index() + 1, lastIndex()));
     }
   }
 

@@ -1,6 +1,8 @@
 package dev.flotilla.raft.log;
 
+import dev.flotilla.raft.core.EntryKind;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The format on disk, all little-endian. Any change needs a new {@link #VERSION}.
@@ -65,5 +67,23 @@ final class LogFormat {
 
   static long sequenceOf(String name) {
     return Long.parseUnsignedLong(name.substring(0, SEQUENCE_DIGITS), 16);
+  }
+
+  /** The code of an entry's kind on disk, independent of the enum's order. */
+  static byte codeOf(EntryKind kind) {
+    return switch (kind) {
+      case COMMAND -> 1;
+      case NOOP -> 2;
+      case MEMBERSHIP -> 3;
+    };
+  }
+
+  static @Nullable EntryKind kindOf(byte code) {
+    return switch (code) {
+      case 1 -> EntryKind.COMMAND;
+      case 2 -> EntryKind.NOOP;
+      case 3 -> EntryKind.MEMBERSHIP;
+      default -> null;
+    };
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.raft.log;
 
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -114,13 +115,7 @@ final class LogRecovery {
   }
 
   void close(Exception cause) {
-    for (SegmentScanner scanner : scanners) {
-      try {
-        scanner.segment().file.close();
-      } catch (IOException e) {
-        cause.addSuppressed(e);
-      }
-    }
+    scanners.forEach(scanner -> DiskFiles.closeAfter(cause, scanner.segment().file));
   }
 
   private void deleteUnfinished() throws IOException {
@@ -172,7 +167,7 @@ final class LogRecovery {
         kept.add(scanner.segment());
         if (nextBatch != limit) {
           refuseIfSynced(at, end);
-          sayWhatIsTorn(scanner, end);
+          logTornTail(scanner, end);
           return;
         }
       }
@@ -181,7 +176,7 @@ final class LogRecovery {
   }
 
   /** Logs a torn tail. A log that was closed properly ends in zeros or at the end of its file. */
-  private static void sayWhatIsTorn(SegmentScanner scanner, long end) throws IOException {
+  private static void logTornTail(SegmentScanner scanner, long end) throws IOException {
     if (scanner.isWrittenAt(end)) {
       LOG.info(
           "event=log-torn-tail-cut file={} at={} found=\"{}\"",
@@ -278,17 +273,13 @@ final class LogRecovery {
         throw LogDamagedException.at(
             scanners.get(at).segment().path,
             position,
-            "batch "
-                + nextBatch
-                + " is lost ("
-                + scanners.get(at).describeDamage(position)
-                + "), and batch "
-                + proof.number()
-                + " in "
-                + scanner.segment().path
-                + " at byte "
-                + proof.position()
-                + " shows that it had been synced");
+            "batch %s is lost (%s), and batch %s in %s at byte %s shows that it had been synced"
+                .formatted(
+                    nextBatch,
+                    scanners.get(at).describeDamage(position),
+                    proof.number(),
+                    scanner.segment().path,
+                    proof.position()));
       }
     }
   }

@@ -5,6 +5,7 @@ import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -63,18 +64,14 @@ public final class LogRepair implements AutoCloseable {
    */
   public static LogRepair read(Disk disk, String directory, LogIdentity identity)
       throws IOException {
-    LogRepair salvage = new LogRepair(disk, directory, identity);
+    LogRepair repair = new LogRepair(disk, directory, identity);
     try {
-      salvage.openSegments();
-      salvage.findRuns();
-      salvage.judge();
-      return salvage;
+      repair.openSegments();
+      repair.findRuns();
+      repair.classifyGroups();
+      return repair;
     } catch (IOException | RuntimeException e) {
-      try {
-        salvage.close();
-      } catch (IOException suppressed) {
-        e.addSuppressed(suppressed);
-      }
+      DiskFiles.closeAfter(e, repair);
       throw e;
     }
   }
@@ -91,13 +88,8 @@ public final class LogRepair implements AutoCloseable {
 
   /** The last term and vote in the log; {@link HardState#INITIAL} when there is none. */
   public HardState hardState(int group) {
-    GroupState state = state(group);
+    GroupState state = whole.containsKey(group) ? whole.get(group) : cut.get(group);
     return state == null ? HardState.INITIAL : state.hardState();
-  }
-
-  private @Nullable GroupState state(int group) {
-    GroupState found = whole.get(group);
-    return found == null ? cut.get(group) : found;
   }
 
   /**
@@ -118,7 +110,7 @@ public final class LogRepair implements AutoCloseable {
     }
     close();
     disk.rename(staging, repaired(directory));
-    disk.syncDirectory(parent(directory));
+    disk.syncDirectory(DiskFiles.parent(directory));
     finishReplacing(disk, directory);
   }
 
@@ -141,11 +133,11 @@ public final class LogRepair implements AutoCloseable {
     String repaired = repaired(directory);
     if (disk.exists(repaired)) {
       // The name may be in memory only. It must be durable before the old log is deleted.
-      disk.syncDirectory(parent(directory));
+      disk.syncDirectory(DiskFiles.parent(directory));
       disk.deleteRecursively(directory);
-      disk.syncDirectory(parent(directory));
+      disk.syncDirectory(DiskFiles.parent(directory));
       disk.rename(repaired, directory);
-      disk.syncDirectory(parent(directory));
+      disk.syncDirectory(DiskFiles.parent(directory));
     }
   }
 
@@ -159,11 +151,6 @@ public final class LogRepair implements AutoCloseable {
 
   private static String repaired(String directory) {
     return directory + ".repaired";
-  }
-
-  private static String parent(String directory) {
-    int slash = directory.lastIndexOf('/');
-    return slash < 0 ? "" : directory.substring(0, slash);
   }
 
   private void openSegments() throws IOException {
@@ -276,7 +263,7 @@ public final class LogRepair implements AutoCloseable {
     }
   }
 
-  private void judge() {
+  private void classifyGroups() {
     if (endReached) {
       runs.getLast()
           .groups()

@@ -2,9 +2,9 @@ package dev.flotilla.raft.log;
 
 import dev.flotilla.raft.core.MembershipCodec;
 import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.env.DiskFiles;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +30,8 @@ record Record(
     if (record == null) {
       return null;
     }
-    CRC32C crc = new CRC32C();
-    ByteBuffer checked = record.bytes.duplicate();
-    checked.position(Integer.BYTES);
-    crc.update(checked);
-    return record.bytes.getInt(0) == (int) crc.getValue() ? record : null;
+    int checksum = DiskFiles.crc32c(record.bytes.duplicate().position(Integer.BYTES));
+    return record.bytes.getInt(0) == checksum ? record : null;
   }
 
   /** The same without the checksum: what the bytes claim to be. */

@@ -42,17 +42,14 @@ final class Replay {
       apply(record, location);
     } catch (IllegalArgumentException | BufferUnderflowException e) {
       throw new LogDamagedException(
-          path
-              + " at byte "
-              + LogPointer.offset(location)
-              + ": "
-              + record.type()
-              + " of group "
-              + record.group()
-              + ", index "
-              + record.index()
-              + ": "
-              + e.getMessage(),
+          "%s at byte %s: %s of group %s, index %s: %s"
+              .formatted(
+                  path,
+                  LogPointer.offset(location),
+                  record.type(),
+                  record.group(),
+                  record.index(),
+                  e.getMessage()),
           e);
     }
   }
@@ -93,7 +90,7 @@ final class Replay {
   }
 
   private static void entry(GroupState group, Record record, long location) {
-    if (EntryKindCode.kind(record.kind()) == null) {
+    if (LogFormat.kindOf(record.kind()) == null) {
       throw new IllegalArgumentException("entry of unknown kind " + record.kind());
     }
     group.checkAppend(record.index());
@@ -137,18 +134,9 @@ final class Replay {
         || !group.hardState().equals(hardState)
         || group.lastIndex() != lastIndex) {
       throw new IllegalArgumentException(
-          "the checkpoint says base "
-              + base
-              + ", "
-              + hardState
-              + ", last "
-              + lastIndex
-              + "; the records before it say base "
-              + group.base()
-              + ", "
-              + group.hardState()
-              + ", last "
-              + group.lastIndex());
+          "the checkpoint says base %s, %s, last %s; the records before it say base %s, %s, last %s"
+              .formatted(
+                  base, hardState, lastIndex, group.base(), group.hardState(), group.lastIndex()));
     }
   }
 
@@ -174,12 +162,8 @@ final class Replay {
       EntryIndex entries = group.entries();
       if (!entries.isEmpty() && entries.firstLocation() == LogPointer.ABSENT) {
         throw new LogDamagedException(
-            directory
-                + ": group "
-                + group.group
-                + " lacks its entries from "
-                + (group.base().index() + 1)
-                + " on: a segment is missing");
+            "%s: group %s lacks its entries from %s on: a segment is missing"
+                .formatted(directory, group.group, group.base().index() + 1));
       }
     }
   }

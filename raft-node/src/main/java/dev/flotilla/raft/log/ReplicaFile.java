@@ -3,12 +3,12 @@ package dev.flotilla.raft.log;
 import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,9 +34,6 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaFile.class);
   private static final String[] NAMES = {"replica-a", "replica-b"};
-
-  /** A copy gets its name only when it is complete, so every file with that name was valid once. */
-  private static final String STAGING_SUFFIX = ".tmp";
 
   private static final int MAGIC = 0x50524c46; // "FLRP"
   private static final int VERSION = 1;
@@ -85,7 +82,7 @@ public final class ReplicaFile implements AutoCloseable {
         continue;
       }
       present++;
-      ByteBuffer bytes = read(disk, path);
+      ByteBuffer bytes = DiskFiles.read(disk, path, BYTES).order(ByteOrder.LITTLE_ENDIAN);
       String problem = objection(bytes, owner, group);
       if (!problem.isEmpty()) {
         problems += (problems.isEmpty() ? "" : "; ") + path + " " + problem;
@@ -220,14 +217,9 @@ public final class ReplicaFile implements AutoCloseable {
     record = next;
   }
 
+  /** A copy gets its name only when it is complete, so every file with that name was valid once. */
   private void stage(Disk disk, String path) throws IOException {
-    String staging = path + STAGING_SUFFIX;
-    disk.delete(staging);
-    try (DiskFile file = disk.open(staging, Disk.OpenMode.CREATE_NEW)) {
-      file.write(0, encode(sequence, record));
-      file.sync();
-    }
-    disk.rename(staging, path);
+    DiskFiles.writeAtomically(disk, path, encode(sequence, record));
   }
 
   private ByteBuffer encode(long sequenceOf, ReplicaRecord what) {
@@ -246,14 +238,6 @@ public final class ReplicaFile implements AutoCloseable {
     return bytes;
   }
 
-  private static ByteBuffer read(Disk disk, String path) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    try (DiskFile file = disk.open(path, Disk.OpenMode.READ)) {
-      file.read(0, bytes);
-    }
-    return bytes.flip();
-  }
-
   /** Why these bytes are not this replica's record; empty when they are. */
   private static String objection(ByteBuffer bytes, LogIdentity owner, int group) {
     if (bytes.remaining() < BYTES) {
@@ -268,11 +252,8 @@ public final class ReplicaFile implements AutoCloseable {
     if (bytes.getInt(12) != owner.node()
         || bytes.getLong(16) != owner.incarnation()
         || bytes.getInt(24) != group) {
-      return "belongs to group "
-          + bytes.getInt(24)
-          + " of node "
-          + bytes.getInt(12)
-          + " in another folder";
+      return "belongs to group %s of node %s in another folder"
+          .formatted(bytes.getInt(24), bytes.getInt(12));
     }
     return bytes.getLong(40) == 0 ? "names no incarnation" : "";
   }
@@ -287,9 +268,7 @@ public final class ReplicaFile implements AutoCloseable {
   }
 
   private static int checksum(ByteBuffer bytes) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes.array(), 8, CHECKED_BYTES - 8);
-    return (int) crc.getValue();
+    return DiskFiles.crc32c(bytes.slice(8, CHECKED_BYTES - 8));
   }
 
   @Override
@@ -301,13 +280,7 @@ public final class ReplicaFile implements AutoCloseable {
 
   private static void closeAfter(@Nullable DiskFile[] files, Exception cause) {
     for (DiskFile file : files) {
-      if (file != null) {
-        try {
-          file.close();
-        } catch (IOException e) {
-          cause.addSuppressed(e);
-        }
-      }
+      DiskFiles.closeAfter(cause, file);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.raft.log;
 
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,7 +24,6 @@ final class ReservedSpace {
   private static final int ROOM_FACTOR = 8;
 
   private final Disk disk;
-  private final String directory;
   private final String path;
   private final long bytes;
   private final BackgroundWork background;
@@ -36,8 +36,6 @@ final class ReservedSpace {
 
   ReservedSpace(Disk disk, String directory, WalOptions options, BackgroundWork background) {
     this.disk = disk;
-    int slash = directory.lastIndexOf('/');
-    this.directory = slash < 0 ? "" : directory.substring(0, slash);
     this.path = directory + SUFFIX;
     this.bytes = LogFormat.align(Math.min(MAX_BYTES, options.segmentBytes() / 4));
     this.background = background;
@@ -94,7 +92,7 @@ final class ReservedSpace {
     }
     LOG.warn("disk full: released {} reserved bytes for the log", bytes);
     disk.delete(path);
-    disk.syncDirectory(directory);
+    disk.syncDirectory(DiskFiles.parent(path));
     releases.incrementAndGet();
     settled.set(false);
     return true;

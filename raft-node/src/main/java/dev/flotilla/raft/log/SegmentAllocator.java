@@ -2,6 +2,7 @@ package dev.flotilla.raft.log;
 
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,14 +41,7 @@ final class SegmentAllocator {
   /** Creates a segment at once, with zeros up to {@code allocated} bytes and a durable name. */
   Segment create(long sequence, long allocated) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
-    DiskFile file = stage(path, sequence, allocated);
-    try {
-      publish(path, file);
-    } catch (IOException e) {
-      closeAfter(file, e);
-      throw e;
-    }
-    return segment(sequence, path, file, allocated);
+    return publish(path, stage(path, sequence, allocated), sequence, allocated);
   }
 
   /** Starts to create a segment, unless one is being created or waits to be taken. */
@@ -174,14 +168,9 @@ final class SegmentAllocator {
       struggling = true;
       return Optional.empty();
     }
-    try {
-      publish(path, file);
-    } catch (IOException e) {
-      closeAfter(file, e);
-      throw e;
-    }
+    Segment segment = publish(path, file, sequence, allocated);
     struggling = false;
-    return Optional.of(segment(sequence, path, file, allocated));
+    return Optional.of(segment);
   }
 
   private DiskFile stage(String path, long sequence, long allocated) throws IOException {
@@ -193,7 +182,7 @@ final class SegmentAllocator {
       Zeros.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocated);
       return file;
     } catch (IOException e) {
-      closeAfter(file, e);
+      DiskFiles.closeAfter(e, file);
       try {
         disk.delete(staging);
       } catch (IOException suppressed) {
@@ -203,26 +192,17 @@ final class SegmentAllocator {
     }
   }
 
-  private void publish(String path, DiskFile file) throws IOException {
-    file.sync();
-    disk.rename(path + LogFormat.STAGING_SUFFIX, path);
-    disk.syncDirectory(directory);
-  }
-
-  private static Segment segment(long sequence, String path, DiskFile file, long allocated) {
-    return new Segment(
-        sequence,
-        path,
-        file,
-        LogFormat.SEGMENT_HEADER_BYTES,
-        Math.max(allocated, LogFormat.SEGMENT_HEADER_BYTES));
-  }
-
-  private static void closeAfter(DiskFile file, IOException cause) {
+  private Segment publish(String path, DiskFile file, long sequence, long allocated)
+      throws IOException {
     try {
-      file.close();
+      file.sync();
+      disk.rename(path + LogFormat.STAGING_SUFFIX, path);
+      disk.syncDirectory(directory);
     } catch (IOException e) {
-      cause.addSuppressed(e);
+      DiskFiles.closeAfter(e, file);
+      throw e;
     }
+    long end = LogFormat.SEGMENT_HEADER_BYTES;
+    return new Segment(sequence, path, file, end, Math.max(allocated, end));
   }
 }

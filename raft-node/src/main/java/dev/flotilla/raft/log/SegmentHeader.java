@@ -1,10 +1,10 @@
 package dev.flotilla.raft.log;
 
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.zip.CRC32C;
 
 /** The first sector of a segment: its owner and its sequence. */
 final class SegmentHeader {
@@ -53,9 +53,7 @@ final class SegmentHeader {
   }
 
   private static int checksum(ByteBuffer header) {
-    CRC32C crc = new CRC32C();
-    crc.update(header.array(), 8, LogFormat.SEGMENT_HEADER_CHECKED_BYTES - 8);
-    return (int) crc.getValue();
+    return DiskFiles.crc32c(header.slice(8, LogFormat.SEGMENT_HEADER_CHECKED_BYTES - 8));
   }
 
   private static String describe(LogIdentity identity) {

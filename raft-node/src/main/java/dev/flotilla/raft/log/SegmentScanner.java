@@ -1,9 +1,9 @@
 package dev.flotilla.raft.log;
 
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** Finds batches in a segment, during recovery and repair. */
@@ -99,13 +99,8 @@ final class SegmentScanner {
         Record claimed = Record.parseUnchecked(window, record, limit);
         return claimed == null || claimed.type() == null
             ? "a record of the batch is unreadable"
-            : "a record that claims to be "
-                + claimed.type()
-                + " of group "
-                + claimed.group()
-                + ", index "
-                + claimed.index()
-                + ", fails its checksum";
+            : "a record that claims to be %s of group %s, index %s, fails its checksum"
+                .formatted(claimed.type(), claimed.group(), claimed.index());
       }
       record += valid.bytes().remaining();
     }
@@ -113,9 +108,7 @@ final class SegmentScanner {
   }
 
   private int checksum(int at, int length) {
-    CRC32C crc = new CRC32C();
-    crc.update(window.slice(at + 8, LogFormat.BATCH_HEADER_BYTES - 8 + length));
-    return (int) crc.getValue();
+    return DiskFiles.crc32c(window.slice(at + 8, LogFormat.BATCH_HEADER_BYTES - 8 + length));
   }
 
   /**

@@ -1,14 +1,11 @@
 package dev.flotilla.raft.log;
 
-import dev.flotilla.raft.core.Entry;
-import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collections;
-import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
@@ -36,13 +33,13 @@ public final class WriteAheadLog implements AutoCloseable {
   private static final int RETRY_DIVISOR = 8;
 
   private final WalOptions options;
-  private final SegmentAllocator supply;
+  private final SegmentAllocator allocator;
   private final ReservedSpace reserved;
   private final NavigableMap<Long, Segment> segments;
   private final BatchWriter writer;
   private final EntryReader reader;
   private final SortedMap<Integer, GroupState> states;
-  private final SortedMap<Integer, LoggedGroup> groups = new TreeMap<>();
+  private final SortedMap<Integer, GroupLog> groups = new TreeMap<>();
   private final AtomicLong syncs = new AtomicLong();
   private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -57,13 +54,13 @@ public final class WriteAheadLog implements AutoCloseable {
 
   private WriteAheadLog(
       WalOptions options,
-      SegmentAllocator supply,
+      SegmentAllocator allocator,
       ReservedSpace reserved,
       NavigableMap<Long, Segment> segments,
       BatchWriter writer,
       SortedMap<Integer, GroupState> states) {
     this.options = options;
-    this.supply = supply;
+    this.allocator = allocator;
     this.reserved = reserved;
     this.segments = segments;
     this.writer = writer;
@@ -71,7 +68,7 @@ public final class WriteAheadLog implements AutoCloseable {
     this.reader = new EntryReader(segments, writer);
     this.prepareAt = options.segmentBytes() / 2;
     this.writtenBytes.set(writer.writtenBytes());
-    states.forEach((group, state) -> groups.put(group, new LoggedGroup(this, state)));
+    states.forEach((group, state) -> groups.put(group, new GroupLog(this, state, writer, reader)));
   }
 
   /** Opens a log whose background work runs on the calling thread. */
@@ -97,12 +94,12 @@ public final class WriteAheadLog implements AutoCloseable {
       throws IOException {
     LogRecovery recovery = new LogRecovery(disk, directory, identity);
     recovery.run();
-    SegmentAllocator supply = new SegmentAllocator(disk, directory, identity, background);
+    SegmentAllocator allocator = new SegmentAllocator(disk, directory, identity, background);
     Segment active = null;
     boolean unwritten = true;
     try {
       active =
-          supply.create(
+          allocator.create(
               recovery.nextSequence(), Math.min(options.segmentBytes(), FIRST_ALLOCATION_BYTES));
       Replay replay = recovery.replay();
       ReservedSpace reserved = new ReservedSpace(disk, directory, options, background);
@@ -119,13 +116,13 @@ public final class WriteAheadLog implements AutoCloseable {
       }
       segments.put(active.sequence, active);
       WriteAheadLog log =
-          new WriteAheadLog(options, supply, reserved, segments, writer, replay.groups());
+          new WriteAheadLog(options, allocator, reserved, segments, writer, replay.groups());
       log.reclaim();
       return log;
     } catch (IOException | RuntimeException e) {
       recovery.close(e);
       if (active != null) {
-        supply.giveUp(active, unwritten, e);
+        allocator.giveUp(active, unwritten, e);
       }
       throw e;
     }
@@ -168,7 +165,7 @@ public final class WriteAheadLog implements AutoCloseable {
       throw poisoned(e);
     }
     GroupState state = new GroupState(group, base);
-    LoggedGroup created = new LoggedGroup(this, state);
+    GroupLog created = new GroupLog(this, state, writer, reader);
     states.put(group, state);
     groups.put(group, created);
     return created;
@@ -222,7 +219,7 @@ public final class WriteAheadLog implements AutoCloseable {
    */
   public void checkBackground() throws IOException {
     try {
-      supply.check();
+      allocator.check();
     } catch (IOException e) {
       failure = failure == null ? e : failure;
       throw e;
@@ -299,98 +296,10 @@ public final class WriteAheadLog implements AutoCloseable {
     if (failure == null) {
       failure = new IOException("the log is closed");
     }
-    supply.close();
+    allocator.close();
     for (Segment segment : segments.values()) {
       segment.file.close();
     }
-  }
-
-  List<Entry> read(GroupState state, long from, long to, long maxBytes) {
-    checkUsable();
-    if (from > to || from <= state.base().index() || to > state.lastIndex()) {
-      throw new IllegalArgumentException(
-          "group "
-              + state.group
-              + ": entries "
-              + from
-              + ".."
-              + to
-              + " of a log of "
-              + (state.base().index() + 1)
-              + ".."
-              + state.lastIndex());
-    }
-    try {
-      return reader.read(state, from, to, maxBytes);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  void append(GroupState state, List<Entry> entries) {
-    checkUsable(state);
-    if (entries.isEmpty()) {
-      return;
-    }
-    long first = entries.getFirst().index();
-    state.checkAppend(first);
-    for (int i = 1; i < entries.size(); i++) {
-      if (entries.get(i).index() != first + i) {
-        throw new IllegalArgumentException(
-            "group "
-                + state.group
-                + ": entry "
-                + entries.get(i).index()
-                + " stands where "
-                + (first + i)
-                + " belongs");
-      }
-    }
-    if (first <= state.lastIndex()) {
-      state.truncateFrom(first);
-      reclaimable = true;
-    }
-    try {
-      for (int i = 0; i < entries.size(); i++) {
-        Entry entry = entries.get(i);
-        state.append(writer.entry(state.group, entry), entry.payload().length);
-      }
-    } catch (IOException e) {
-      throw poisoned(e);
-    }
-  }
-
-  void setHardState(GroupState state, HardState hardState) {
-    checkUsable(state);
-    try {
-      writer.hardState(state.group, hardState);
-    } catch (IOException e) {
-      throw poisoned(e);
-    }
-    state.setHardState(hardState);
-  }
-
-  void compactTo(GroupState state, SnapshotMeta base) {
-    checkUsable(state);
-    state.checkCompact(base);
-    try {
-      writer.base(RecordType.COMPACT, state.group, base);
-    } catch (IOException e) {
-      throw poisoned(e);
-    }
-    state.compactTo(base);
-    reclaimable = true;
-  }
-
-  void resetTo(GroupState state, SnapshotMeta base) {
-    checkUsable(state);
-    try {
-      writer.base(RecordType.RESET, state.group, base);
-    } catch (IOException e) {
-      throw poisoned(e);
-    }
-    state.resetTo(base);
-    reclaimable = true;
   }
 
   /**
@@ -409,7 +318,7 @@ public final class WriteAheadLog implements AutoCloseable {
       }
     }
     while (segments.firstKey() < oldestNeeded) {
-      supply.retire(segments.pollFirstEntry().getValue());
+      allocator.retire(segments.pollFirstEntry().getValue());
     }
   }
 
@@ -419,14 +328,14 @@ public final class WriteAheadLog implements AutoCloseable {
     if (active.end() >= prepareAt) {
       reserved.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
-      supply.prepare(active.sequence + 1, LogFormat.align(options.segmentBytes() + slack));
+      allocator.prepare(active.sequence + 1, LogFormat.align(options.segmentBytes() + slack));
       prepareAt = active.end() + Math.max(1, options.segmentBytes() / RETRY_DIVISOR);
     }
     if (active.end() < options.segmentBytes()) {
       return;
     }
     // At twice the segment size, the writer waits for a background that cannot keep up.
-    Optional<Segment> next = supply.take(active.end() >= 2 * options.segmentBytes());
+    Optional<Segment> next = allocator.take(active.end() >= 2 * options.segmentBytes());
     if (next.isPresent()) {
       segments.put(next.get().sequence, next.get());
       writer.startSegment(next.get(), states.values());
@@ -435,20 +344,25 @@ public final class WriteAheadLog implements AutoCloseable {
     }
   }
 
-  private void checkUsable(GroupState state) {
+  /** Entries became obsolete: the next sync looks for unused segments. */
+  void markReclaimable() {
+    reclaimable = true;
+  }
+
+  void checkUsable(GroupState state) {
     checkUsable();
     if (states.get(state.group) != state) {
       throw new IllegalStateException("group " + state.group + " was removed");
     }
   }
 
-  private void checkUsable() {
+  void checkUsable() {
     if (failure != null) {
       throw new UncheckedIOException(new IOException("the log failed before", failure));
     }
   }
 
-  private UncheckedIOException poisoned(IOException cause) {
+  UncheckedIOException poisoned(IOException cause) {
     failure = cause;
     return new UncheckedIOException(cause);
   }

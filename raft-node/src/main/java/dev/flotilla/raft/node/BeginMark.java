@@ -1,7 +1,7 @@
 package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.env.Disk;
-import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 
 /**
@@ -16,12 +16,7 @@ public final class BeginMark {
 
   /** Durable on return. */
   static void set(Disk disk) throws IOException {
-    if (!disk.exists(NAME)) {
-      try (DiskFile mark = disk.open(NAME, Disk.OpenMode.CREATE_NEW)) {
-        mark.sync();
-      }
-      disk.syncDirectory("");
-    }
+    DiskFiles.createMarker(disk, NAME);
   }
 
   public static boolean isSet(Disk disk) throws IOException {

@@ -20,7 +20,7 @@ import java.util.Map;
  * Accepts client requests on the transport's threads. It refuses at once what needs no loop:
  * requests that are malformed, too large, for a group not hosted here, or beyond the queue's limit.
  */
-public final class ClientIngress {
+final class ClientIngress {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
   /** A request occupies memory until its timeout, so no client may choose any. */
@@ -35,7 +35,7 @@ public final class ClientIngress {
   /**
    * @param maxCommandBytes by group; the node hosts no others
    */
-  public ClientIngress(
+  ClientIngress(
       NodeOptions.Limits limits,
       Map<Integer, Integer> maxCommandBytes,
       Clock clock,

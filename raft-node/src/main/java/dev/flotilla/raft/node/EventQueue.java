@@ -25,12 +25,7 @@ public final class EventQueue implements ApplyEvent.Listener {
 
   private static final int MAX_QUESTIONS = 256;
 
-  /**
-   * A peer's batch, decoded.
-   *
-   * @param wallMillis the peer's wall clock; 0 when unknown
-   * @param diskLow whether the peer's disk is nearly full
-   */
+  /** A peer's batch, decoded. */
   record PeerBatch(int from, PeerReport report, List<Addressed> messages, long bytes) {}
 
   /**

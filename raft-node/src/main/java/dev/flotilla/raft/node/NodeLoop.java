@@ -2,12 +2,14 @@ package dev.flotilla.raft.node;
 
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.core.Input;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.LeadershipTransfers;
 import dev.flotilla.raft.replica.MembershipChanges;
+import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.Replica;
 import dev.flotilla.raft.replica.ReplicaContext;
 import dev.flotilla.raft.replica.ReplicaView;
@@ -19,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,10 +53,9 @@ public final class NodeLoop {
   private final ReplicaContext context;
   private final EventQueue queue;
   private final WriteAheadLog wal;
-  private final SortedMap<Integer, Replica> replicas;
+  private final SortedMap<Integer, Replica> replicas = new TreeMap<>();
   private final StatusReport report;
-  private final RecentPercentile fsyncs;
-  private final FatalOnce fatal;
+  private final FatalHandler fatal;
   private final LeadershipTransfers transfers = new LeadershipTransfers();
   private final MembershipChanges changes;
   private final List<LoopEvent.LeaderRequested> leaderRequests = new ArrayList<>();
@@ -70,22 +71,22 @@ public final class NodeLoop {
   private long keepAliveNanos;
   private boolean stopped;
 
-  public NodeLoop(
+  NodeLoop(
       ReplicaContext context,
       EventQueue queue,
       WriteAheadLog wal,
-      SortedMap<Integer, Replica> replicas,
-      StatusReport report,
-      PeerSet peerSet,
-      FatalOnce fatal) {
+      List<RecoveredReplica> recovered,
+      long incarnation,
+      FatalHandler fatal) {
     this.context = context;
     this.queue = queue;
     this.changes = new MembershipChanges(context);
-    this.peerSet = peerSet;
+    this.peerSet = new PeerSet(context.options, context.env.transport());
     this.wal = wal;
-    this.replicas = replicas;
-    this.report = report;
-    this.fsyncs = new RecentPercentile(context.metrics.fsync, context.metrics.startedNanos());
+    for (RecoveredReplica replica : recovered) {
+      replicas.put(replica.spec().group(), new Replica(context, replica));
+    }
+    this.report = new StatusReport(context, wal, incarnation);
     this.fatal = fatal;
     this.walLimitNanos = context.nowNanos;
     this.sealNanos = context.nowNanos;
@@ -170,7 +171,7 @@ public final class NodeLoop {
       case ApplyEvent.OfReplica ofReplica -> replica(ofReplica.group()).handle(ofReplica);
       case ApplyEvent.StorageFailed failed -> {
         if (replicas.containsKey(failed.damagedGroup())) {
-          replica(failed.damagedGroup()).markStateDamaged();
+          replica(failed.damagedGroup()).folder.markStateDamaged();
         }
         throw new StorageFailure(failed.doing(), failed.cause());
       }
@@ -326,14 +327,7 @@ public final class NodeLoop {
 
   private void status(LoopEvent.StatusRequested asked) {
     NodeStatus.Builder status =
-        report.of(
-            asked.groups() == null ? replicas.values() : hosted(asked.groups()),
-            wal,
-            context.nowNanos - context.metrics.startedNanos());
-    status
-        .setDiskUsableBytes(context.disk.usableBytes(context.nowNanos))
-        .setDiskFull(context.disk.isFull(context.nowNanos))
-        .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
+        report.of(asked.groups() == null ? replicas.values() : hosted(asked.groups()));
     if (asked.stateHash()) {
       context.applier.submit(new ApplierWork.Status(status, asked.answer()));
     } else {
@@ -342,14 +336,7 @@ public final class NodeLoop {
   }
 
   private List<Replica> hosted(Set<Integer> groups) {
-    List<Replica> hosted = new ArrayList<>(groups.size());
-    for (int group : groups) {
-      Replica replica = replicas.get(group);
-      if (replica != null) {
-        hosted.add(replica);
-      }
-    }
-    return hosted;
+    return groups.stream().filter(replicas::containsKey).map(this::replica).toList();
   }
 
   private boolean answerLeader(LoopEvent.LeaderRequested asked) {
@@ -429,25 +416,21 @@ public final class NodeLoop {
     transfers.close();
     changes.close();
     if (drain != null) {
-      drain.abandon();
+      drain.finish();
     }
     context.replies.flush();
   }
 
   private static void refuse(LoopEvent event, String message) {
-    if (event instanceof LoopEvent.ChangeRequested asked) {
-      asked.listener().progress(MembershipChanges.refusal(message));
-    }
-    CompletableFuture<?> open =
-        switch (event) {
-          case LoopEvent.StatusRequested asked -> asked.answer();
-          case LoopEvent.LeaderRequested asked -> asked.answer();
-          case LoopEvent.TransferRequested asked -> asked.answer();
-          case LoopEvent.DrainRequested asked -> asked.done();
-          default -> null;
-        };
-    if (open != null) {
-      open.completeExceptionally(new IllegalStateException(message));
+    IllegalStateException stopped = new IllegalStateException(message);
+    switch (event) {
+      case LoopEvent.ChangeRequested asked ->
+          asked.listener().progress(MembershipChanges.refusal(message));
+      case LoopEvent.StatusRequested asked -> asked.answer().completeExceptionally(stopped);
+      case LoopEvent.LeaderRequested asked -> asked.answer().completeExceptionally(stopped);
+      case LoopEvent.TransferRequested asked -> asked.answer().completeExceptionally(stopped);
+      case LoopEvent.DrainRequested asked -> asked.done().completeExceptionally(stopped);
+      case LoopEvent.PeerDisconnected _ -> {}
     }
   }
 }

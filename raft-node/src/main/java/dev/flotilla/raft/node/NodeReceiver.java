@@ -42,10 +42,8 @@ final class NodeReceiver implements Transport.Receiver {
     }
     List<EventQueue.Addressed> messages = new ArrayList<>(batch.getMessagesCount());
     for (RaftMessage encoded : batch.getMessagesList()) {
-      Optional<Message> message = MessageCodec.decode(encoded);
-      if (message.isPresent()
-          && message.get().from() == fromNode
-          && message.get().to() == options.node()) {
+      Optional<Message> message = MessageCodec.decode(fromNode, options.node(), encoded);
+      if (message.isPresent()) {
         messages.add(
             new EventQueue.Addressed(
                 encoded.getGroup(),

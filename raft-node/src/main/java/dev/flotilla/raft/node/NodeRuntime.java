@@ -10,6 +10,7 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.MemberChangeListener;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeEvents;
@@ -19,15 +20,23 @@ import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.apply.Applier;
 import dev.flotilla.raft.apply.SnapshotWorker;
+import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.MembershipChanges;
+import dev.flotilla.raft.replica.RecoveredReplica;
+import dev.flotilla.raft.replica.ReplicaContext;
 import dev.flotilla.raft.replica.ReplicaFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,30 +64,43 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   private final CompletableFuture<Void> toldToBegin = new CompletableFuture<>();
   private boolean closed;
 
+  /**
+   * @param incarnation of the node's folder
+   * @param folders closed with the node; includes those of groups that only a damaged log names
+   */
   public NodeRuntime(
       NodeOptions options,
       NodeEnvironment env,
+      long incarnation,
       WriteAheadLog wal,
       List<ReplicaFolder> folders,
-      EventQueue queue,
-      NodeLoop loop,
-      Applier applier,
-      SnapshotWorker snapshots,
-      ClientIngress ingress,
+      List<RecoveredReplica> recovered,
       NodeMetrics metrics,
-      NodeEvents events) {
+      NodeEvents events,
+      FatalHandler fatal) {
     this.options = options;
     this.env = env;
     this.wal = wal;
     this.folders = folders;
-    this.queue = queue;
-    this.loop = loop;
-    this.applier = applier;
-    this.snapshots = snapshots;
-    this.ingress = ingress;
     this.metrics = metrics;
     this.events = events;
-    this.receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
+    NodeOptions.Limits limits = options.limits();
+    queue =
+        new EventQueue(limits.maxQueuedRequests(), limits.maxQueuedBytes(), limits.maxPeerBytes());
+    snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), queue);
+    SortedMap<Integer, StateMachineHandle> stateMachines = new TreeMap<>();
+    Map<Integer, Integer> maxCommandBytes = new HashMap<>();
+    for (RecoveredReplica replica : recovered) {
+      int group = replica.spec().group();
+      stateMachines.put(group, replica.stateMachine());
+      maxCommandBytes.put(group, replica.spec().maxCommandBytes());
+      snapshots.exchange().register(group, replica.snapshots());
+    }
+    applier = new Applier(env.clock(), queue, metrics, stateMachines);
+    ReplicaContext context = new ReplicaContext(options, env, metrics, events, applier, snapshots);
+    loop = new NodeLoop(context, queue, wal, recovered, incarnation, fatal);
+    ingress = new ClientIngress(limits, maxCommandBytes, env.clock(), queue, metrics);
+    receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
 
   public NodeLoop loop() {
@@ -128,19 +150,16 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
 
   @Override
   public CompletableFuture<NodeStatus> status(boolean stateHash) {
-    CompletableFuture<NodeStatus> answer = new CompletableFuture<>();
-    return ask(new LoopEvent.StatusRequested(null, stateHash, answer), answer);
+    return ask(answer -> new LoopEvent.StatusRequested(null, stateHash, answer));
   }
 
   @Override
   public CompletableFuture<NodeStatus> statusOf(Set<Integer> groups) {
-    CompletableFuture<NodeStatus> answer = new CompletableFuture<>();
-    return ask(new LoopEvent.StatusRequested(groups, false, answer), answer);
+    return ask(answer -> new LoopEvent.StatusRequested(groups, false, answer));
   }
 
   public CompletableFuture<Integer> leaderOf(int group) {
-    CompletableFuture<Integer> answer = new CompletableFuture<>();
-    return ask(new LoopEvent.LeaderRequested(group, answer), answer);
+    return ask(answer -> new LoopEvent.LeaderRequested(group, answer));
   }
 
   @Override
@@ -173,8 +192,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   @Override
   public CompletableFuture<TransferLeadershipReply> transferLeadership(
       TransferLeadershipRequest request) {
-    CompletableFuture<TransferLeadershipReply> answer = new CompletableFuture<>();
-    return ask(new LoopEvent.TransferRequested(request, answer), answer);
+    return ask(answer -> new LoopEvent.TransferRequested(request, answer));
   }
 
   @Override
@@ -190,13 +208,13 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
    * timeout.
    */
   public CompletableFuture<Void> drain(long timeoutMillis) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
     long deadlineNanos = env.clock().nanoTime() + timeoutMillis * NANOS_PER_MILLI;
-    return ask(new LoopEvent.DrainRequested(deadlineNanos, done), done);
+    return ask(done -> new LoopEvent.DrainRequested(deadlineNanos, done));
   }
 
-  private <T> CompletableFuture<T> ask(LoopEvent question, CompletableFuture<T> answer) {
-    if (!queue.ask(question)) {
+  private <T> CompletableFuture<T> ask(Function<CompletableFuture<T>, LoopEvent> question) {
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    if (!queue.ask(question.apply(answer))) {
       answer.completeExceptionally(
           new IllegalStateException(options.name() + " has stopped, or is asked too much"));
     }

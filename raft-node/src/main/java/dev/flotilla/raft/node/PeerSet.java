@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * Tells the transport which nodes to connect to: the members of all groups. A removed member stays
  * connected for a while, so that it learns of its removal.
  */
-public final class PeerSet {
+final class PeerSet {
   private static final long LINGER_NANOS = 10_000_000_000L;
 
   private final NodeOptions options;
@@ -23,20 +23,20 @@ public final class PeerSet {
   /** Removed members, with the time when their connection may close. */
   private final SortedMap<Integer, Long> leaving = new TreeMap<>();
 
-  private SortedMap<Integer, String> told = new TreeMap<>();
+  private SortedMap<Integer, String> connected = new TreeMap<>();
   private SortedMap<Integer, String> needed = new TreeMap<>();
-  private boolean silent = true;
+  private boolean first = true;
 
-  public PeerSet(NodeOptions options, Transport transport) {
+  PeerSet(NodeOptions options, Transport transport) {
     this.options = options;
     this.transport = transport;
   }
 
   /** Updates the transport after membership changes. Called in every pass. */
   void refresh(Collection<Replica> replicas, long nowNanos) {
-    boolean stale = silent;
+    boolean stale = first;
     for (Replica replica : replicas) {
-      stale |= replica.takeMembersChanged();
+      stale |= replica.members.takeChanged();
     }
     if (stale) {
       needed = needed(replicas);
@@ -44,7 +44,7 @@ public final class PeerSet {
       return;
     }
     SortedMap<Integer, String> next = new TreeMap<>(needed);
-    told.forEach((node, address) -> {
+    connected.forEach((node, address) -> {
       if (!needed.containsKey(node)) {
         long until = leaving.computeIfAbsent(node, left -> nowNanos + LINGER_NANOS);
         if (nowNanos - until < 0) {
@@ -53,9 +53,9 @@ public final class PeerSet {
       }
     });
     leaving.keySet().removeIf(node -> needed.containsKey(node) || !next.containsKey(node));
-    if (silent || !next.equals(told)) {
-      silent = false;
-      told = next;
+    if (first || !next.equals(connected)) {
+      first = false;
+      connected = next;
       transport.connect(new TreeMap<>(next));
     }
   }
@@ -68,7 +68,7 @@ public final class PeerSet {
   private SortedMap<Integer, String> needed(Collection<Replica> replicas) {
     SortedMap<Integer, String> nodes = new TreeMap<>();
     for (Replica replica : replicas) {
-      for (Map.Entry<Integer, Member> contact : replica.contacts().entrySet()) {
+      for (Map.Entry<Integer, Member> contact : replica.members.contacts().entrySet()) {
         nodes.merge(
             contact.getKey(),
             options.addressOf(contact.getKey(), contact.getValue().address()),

@@ -21,7 +21,7 @@ final class ShutdownDrain {
   private static final Logger log = LoggerFactory.getLogger(ShutdownDrain.class);
 
   private enum Stage {
-    HANDING_OVER,
+    TRANSFERRING,
     FINISHING,
     FLUSHING,
     DONE
@@ -31,7 +31,7 @@ final class ShutdownDrain {
   private final SortedMap<Integer, Replica> replicas;
   private final long deadlineNanos;
   private final List<CompletableFuture<Void>> waiters = new ArrayList<>();
-  private Stage stage = Stage.HANDING_OVER;
+  private Stage stage = Stage.TRANSFERRING;
   private int transfersOpen;
 
   ShutdownDrain(
@@ -47,7 +47,7 @@ final class ShutdownDrain {
       replica.drain();
       if (replica.leads()) {
         transfersOpen++;
-        replica.transfer(
+        replica.transfers.start(
             0,
             ended -> {
               transfersOpen--;
@@ -73,7 +73,7 @@ final class ShutdownDrain {
   /** Moves to the next stage when possible. Called at the end of each pass. */
   void advance() {
     boolean late = context.nowNanos - deadlineNanos >= 0;
-    if (stage == Stage.HANDING_OVER && (transfersOpen == 0 || late)) {
+    if (stage == Stage.TRANSFERRING && (transfersOpen == 0 || late)) {
       stage = Stage.FINISHING;
     }
     if (stage == Stage.FINISHING
@@ -93,14 +93,10 @@ final class ShutdownDrain {
     }
   }
 
-  private void finish() {
+  /** Ends the wait; also called when the node stops early. */
+  void finish() {
     stage = Stage.DONE;
     waiters.forEach(waiter -> waiter.complete(null));
     waiters.clear();
-  }
-
-  /** Ends the wait because the node stops early. */
-  void abandon() {
-    finish();
   }
 }

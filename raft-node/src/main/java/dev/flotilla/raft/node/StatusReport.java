@@ -13,26 +13,33 @@ import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.Replica;
+import dev.flotilla.raft.replica.ReplicaContext;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
 /** Builds the status message of the admin protocol. */
-public final class StatusReport {
+final class StatusReport {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
+  private final ReplicaContext context;
   private final NodeOptions options;
+  private final WriteAheadLog wal;
+  private final RecentPercentile fsyncs;
   private final long incarnation;
   private final String version;
 
-  public StatusReport(NodeOptions options, long incarnation) {
-    this.options = options;
+  StatusReport(ReplicaContext context, WriteAheadLog wal, long incarnation) {
+    this.context = context;
+    this.options = context.options;
+    this.wal = wal;
+    this.fsyncs = new RecentPercentile(context.metrics.fsync, context.metrics.startedNanos());
     this.incarnation = incarnation;
     String implementation = StatusReport.class.getPackage().getImplementationVersion();
     this.version = implementation == null ? "development" : implementation;
   }
 
-  NodeStatus.Builder of(Collection<Replica> replicas, WriteAheadLog wal, long upNanos) {
+  NodeStatus.Builder of(Collection<Replica> replicas) {
     NodeStatus.Builder status =
         NodeStatus.newBuilder()
             .setNode(options.node())
@@ -40,10 +47,13 @@ public final class StatusReport {
             .setCluster(options.clusterId())
             .setPid(ProcessHandle.current().pid())
             .setIncarnation(incarnation)
-            .setUptimeMillis(upNanos / NANOS_PER_MILLI)
+            .setUptimeMillis((context.nowNanos - context.metrics.startedNanos()) / NANOS_PER_MILLI)
             .setVersion(version)
             .setWalBytes(wal.sizeBytes())
-            .setFsyncs(wal.syncs());
+            .setFsyncs(wal.syncs())
+            .setDiskUsableBytes(context.disk.usableBytes(context.nowNanos))
+            .setDiskFull(context.disk.isFull(context.nowNanos))
+            .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
     for (Replica replica : replicas) {
       status.addReplicas(of(replica));
     }

@@ -7,13 +7,11 @@ import dev.flotilla.raft.NodeEvents;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.ReplicaSpec;
-import dev.flotilla.raft.apply.Applier;
-import dev.flotilla.raft.apply.SnapshotWorker;
 import dev.flotilla.raft.apply.StateMachineHandle;
-import dev.flotilla.raft.core.HardState;
-import dev.flotilla.raft.core.RaftCore;
+import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.ReplicaIdentity;
 import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
@@ -22,29 +20,14 @@ import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.log.LogIdentity;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.node.BeginMark;
-import dev.flotilla.raft.node.ClientIngress;
-import dev.flotilla.raft.node.EventQueue;
-import dev.flotilla.raft.node.FatalOnce;
-import dev.flotilla.raft.node.NodeLoop;
 import dev.flotilla.raft.node.NodeRuntime;
-import dev.flotilla.raft.node.PeerSet;
-import dev.flotilla.raft.node.StatusReport;
-import dev.flotilla.raft.replica.AppliedMemberships;
-import dev.flotilla.raft.replica.DiskSpaceMonitor;
-import dev.flotilla.raft.replica.PeerOutbox;
-import dev.flotilla.raft.replica.Replica;
-import dev.flotilla.raft.replica.ReplicaContext;
+import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.ReplicaFolder;
 import dev.flotilla.raft.request.InflightLimit;
-import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,25 +43,16 @@ public final class NodeRecovery {
   /** Folders that exist only after a node has run on the disk. */
   public static final List<String> DATA_FOLDERS = List.of(WalRecovery.WAL, ReplicaFolder.GROUPS);
 
-  private record Found(
-      ReplicaSpec spec,
-      ReplicaFolder folder,
-      GroupLog stored,
-      SnapshotStore store,
-      StateMachineHandle slot,
-      InflightLimit backlog,
-      AppliedMemberships memberships) {}
-
   private final NodeOptions options;
   private final NodeEnvironment env;
-  private final FatalOnce fatal;
+  private final FatalHandler fatal;
   private final NodeMetrics metrics;
   private final NodeEvents events;
 
   private NodeRecovery(NodeOptions options, NodeEnvironment env, FatalHandler fatal) {
     this.options = options;
     this.env = env;
-    this.fatal = new FatalOnce(fatal);
+    this.fatal = fatal;
     this.metrics = new NodeMetrics(env.clock().nanoTime());
     this.events = new NodeEvents(env.clock());
   }
@@ -114,58 +88,50 @@ public final class NodeRecovery {
             env.random().stream("identity"),
             DATA_FOLDERS);
     long incarnation = identity.identity().incarnation();
-    WalRecovery opening =
+    WalRecovery logs =
         new WalRecovery(options, env, new LogIdentity(options.node(), incarnation), specs);
-    List<Found> found = new ArrayList<>();
+    List<RecoveredReplica> found = new ArrayList<>();
     WriteAheadLog wal = null;
     try {
-      wal = opening.open(identity.isReady(), background);
+      wal = logs.open(identity.isReady(), background);
       wal.sync();
       if (!identity.isReady()) {
         identity.markReady();
       }
       for (ReplicaSpec spec : specs) {
-        found.add(recover(spec, opening, wal.group(spec.group()).orElseThrow()));
+        found.add(recover(spec, logs, wal.group(spec.group()).orElseThrow()));
       }
       wal.sync();
       if (begins) {
         BeginMark.clear(disk);
       }
       wal.keepRoom();
-      return assemble(wal, List.copyOf(opening.folders().values()), found, incarnation);
+      List<ReplicaFolder> folders = List.copyOf(logs.folders().values());
+      return new NodeRuntime(
+          options, env, incarnation, wal, folders, found, metrics, events, fatal);
     } catch (IOException | RuntimeException e) {
-      for (Found group : found) {
-        closeAfter(e, group.slot().machine);
+      for (RecoveredReplica group : found) {
+        DiskFiles.closeAfter(e, group.stateMachine().machine);
       }
-      opening.close(e);
-      if (wal != null) {
-        closeAfter(e, wal);
-      }
+      logs.close(e);
+      DiskFiles.closeAfter(e, wal);
       throw e;
     }
   }
 
-  static void closeAfter(Exception failure, AutoCloseable part) {
-    try {
-      part.close();
-    } catch (Exception e) {
-      failure.addSuppressed(e);
-    }
-  }
-
-  private Found recover(ReplicaSpec spec, WalRecovery opening, GroupLog stored) throws IOException {
-    ReplicaFolder folder = opening.folder(spec.group());
+  private RecoveredReplica recover(ReplicaSpec spec, WalRecovery logs, GroupLog stored)
+      throws IOException {
+    ReplicaFolder folder = logs.folder(spec.group());
     folder.prepare();
     SnapshotStore store = new SnapshotStore(env.disk(), folder.snapshots(), spec.group());
-    StateRecovery recovery = new StateRecovery(spec, folder, stored, store, opening.isAlone(spec));
+    StateRecovery recovery = new StateRecovery(spec, folder, stored, store, logs.isAlone(spec));
     StateMachine machine = recovery.open();
     try {
       AppliedPosition applied = machine.applied();
-      AppliedMemberships memberships = recovery.memberships(applied.index());
+      Membership membership = recovery.membershipAt(applied.index());
       ReplicaIdentity identity = folder.identity();
       if (identity.replacement()
-          && memberships.at(applied.index()).incarnationOf(options.node())
-              == identity.incarnation()) {
+          && membership.incarnationOf(options.node()) == identity.incarnation()) {
         folder.rejoined();
       }
       log.info(
@@ -178,97 +144,17 @@ public final class NodeRecovery {
           stored.base().index() + 1,
           stored.lastIndex(),
           applied.index());
-      InflightLimit backlog =
+      InflightLimit inflight =
           new InflightLimit(
               options.limits().maxQueuedRequests(), options.limits().maxQueuedBytes());
-      GroupMetrics groupMetrics = new GroupMetrics(backlog::requests);
+      GroupMetrics groupMetrics = new GroupMetrics(inflight::requests);
       metrics.add(spec.group(), groupMetrics);
-      StateMachineHandle slot =
+      StateMachineHandle handle =
           new StateMachineHandle(spec.group(), spec.name(), machine, groupMetrics);
-      return new Found(spec, folder, stored, store, slot, backlog, memberships);
+      return new RecoveredReplica(spec, folder, stored, store, handle, inflight);
     } catch (IOException | RuntimeException e) {
-      closeAfter(e, machine);
+      DiskFiles.closeAfter(e, machine);
       throw e;
     }
-  }
-
-  private NodeRuntime assemble(
-      WriteAheadLog wal, List<ReplicaFolder> folders, List<Found> found, long incarnation) {
-    NodeOptions.Limits limits = options.limits();
-    EventQueue queue =
-        new EventQueue(limits.maxQueuedRequests(), limits.maxQueuedBytes(), limits.maxPeerBytes());
-    SortedMap<Integer, StateMachineHandle> slots = new TreeMap<>();
-    for (Found group : found) {
-      slots.put(group.spec().group(), group.slot());
-    }
-    Applier applier = new Applier(env.clock(), queue, metrics, slots);
-    SnapshotWorker snapshots =
-        new SnapshotWorker(
-            env.disk(),
-            queue,
-            listener ->
-                new SnapshotExchange(
-                    options.node(),
-                    env.disk(),
-                    env.clock(),
-                    env.transport(),
-                    options.snapshots(),
-                    listener));
-    DiskSpaceMonitor space =
-        new DiskSpaceMonitor(
-            env.disk(), limits.diskReserveBytes(), metrics, options.name(), events);
-    ReplicaContext context =
-        new ReplicaContext(
-            options,
-            env.clock(),
-            metrics,
-            new PeerOutbox(env.transport(), env.clock(), space),
-            applier,
-            snapshots,
-            space,
-            events);
-    SortedMap<Integer, Replica> replicas = new TreeMap<>();
-    for (Found group : found) {
-      int id = group.spec().group();
-      snapshots.register(id, group.store());
-      replicas.put(
-          id,
-          new Replica(
-              context,
-              group.spec(),
-              group.folder(),
-              core(group, context.nowNanos),
-              group.stored(),
-              group.memberships(),
-              group.slot(),
-              group.backlog()));
-    }
-    NodeLoop loop =
-        new NodeLoop(
-            context,
-            queue,
-            wal,
-            replicas,
-            new StatusReport(options, incarnation),
-            new PeerSet(options, env.transport()),
-            fatal);
-    Map<Integer, Integer> maxCommandBytes =
-        found.stream()
-            .map(Found::spec)
-            .collect(Collectors.toMap(ReplicaSpec::group, ReplicaSpec::maxCommandBytes));
-    ClientIngress ingress = new ClientIngress(limits, maxCommandBytes, env.clock(), queue, metrics);
-    return new NodeRuntime(
-        options, env, wal, folders, queue, loop, applier, snapshots, ingress, metrics, events);
-  }
-
-  private RaftCore core(Found group, long nowNanos) {
-    HardState hardState = group.stored().hardState();
-    return new RaftCore(
-        options.node(),
-        options.raft(),
-        env.random().stream("raft/g" + group.spec().group()),
-        new RaftCore.Recovered(
-            hardState, group.stored(), group.slot().published.index(), group.folder().identity()),
-        nowNanos);
   }
 }

@@ -2,19 +2,20 @@ package dev.flotilla.raft.recovery;
 
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.Entry;
+import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.core.MembershipCodec;
 import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.log.LogDamagedException;
-import dev.flotilla.raft.replica.AppliedMemberships;
 import dev.flotilla.raft.replica.ReplicaFolder;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.io.IOException;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,7 +62,7 @@ final class StateRecovery {
       reconcile(machine.applied());
       return machine;
     } catch (IOException | RuntimeException e) {
-      NodeRecovery.closeAfter(e, machine);
+      DiskFiles.closeAfter(e, machine);
       throw e;
     }
   }
@@ -88,7 +89,7 @@ final class StateRecovery {
     for (StoredSnapshot snapshot : snapshots.newestFirst()) {
       if (!snapshots.verify(snapshot)) {
         snapshots.discard(snapshot);
-      } else if (continues(snapshot.base())) {
+      } else if (holds(snapshot.base().index(), snapshot.base().term())) {
         install(machine, snapshot);
         return;
       }
@@ -106,11 +107,6 @@ final class StateRecovery {
     }
   }
 
-  /** Whether the log continues from this position. */
-  private boolean continues(SnapshotMeta position) {
-    return holds(position.index(), position.term());
-  }
-
   private boolean holds(long index, long term) {
     SnapshotMeta base = stored.base();
     if (index < base.index() || index > stored.lastIndex()) {
@@ -126,14 +122,9 @@ final class StateRecovery {
       return;
     }
     String gap =
-        "its state stands at "
-            + applied.index()
-            + " of term "
-            + applied.term()
-            + " and its log holds "
-            + (stored.base().index() + 1)
-            + ".."
-            + stored.lastIndex();
+        "its state stands at %s of term %s and its log holds %s..%s"
+            .formatted(
+                applied.index(), applied.term(), stored.base().index() + 1, stored.lastIndex());
     if (!folder.isRejoiningAnew()) {
       if (alone) {
         throw new LogDamagedException(
@@ -148,16 +139,18 @@ final class StateRecovery {
     stored.setHardState(folder.hardState());
   }
 
-  /** The memberships in force at the positions that a checkpoint may have. */
-  AppliedMemberships memberships(long appliedIndex) {
-    AppliedMemberships memberships = new AppliedMemberships(stored.base());
+  /** The membership effective at an index of the log. */
+  Membership membershipAt(long index) {
+    Membership membership = stored.base().membership();
     long next = stored.base().index() + 1;
-    while (next <= appliedIndex) {
-      List<Entry> page = stored.read(next, appliedIndex, SCAN_PAGE_BYTES);
-      memberships.note(page);
-      next = page.getLast().index() + 1;
+    while (next <= index) {
+      for (Entry entry : stored.read(next, index, SCAN_PAGE_BYTES)) {
+        if (entry.kind() == EntryKind.MEMBERSHIP) {
+          membership = MembershipCodec.decode(entry.payload());
+        }
+        next++;
+      }
     }
-    memberships.forgetBefore(appliedIndex);
-    return memberships;
+    return membership;
   }
 }

@@ -7,6 +7,7 @@ import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.RandomStreams;
 import dev.flotilla.raft.log.BackgroundWork;
 import dev.flotilla.raft.log.GroupLog;
@@ -59,14 +60,14 @@ final class WalRecovery {
   }
 
   /**
-   * @param lived whether the node had a log here before, so that a missing one is lost
+   * @param hadLog whether the node had a log here before, so that a missing one is lost
    * @throws LogDamagedException when the log is damaged and no peer can repair it
    */
-  WriteAheadLog open(boolean lived, BackgroundWork background) throws IOException {
+  WriteAheadLog open(boolean hadLog, BackgroundWork background) throws IOException {
     for (int group : specs.keySet()) {
       find(group);
     }
-    if (lived && !WriteAheadLog.exists(disk, WAL)) {
+    if (hadLog && !WriteAheadLog.exists(disk, WAL)) {
       giveUp(specs.keySet(), "its log is gone", Map.of());
     }
     WriteAheadLog wal = openRepaired(background);
@@ -76,7 +77,7 @@ final class WalRecovery {
       }
       return wal;
     } catch (IOException | RuntimeException e) {
-      NodeRecovery.closeAfter(e, wal);
+      DiskFiles.closeAfter(e, wal);
       throw e;
     }
   }
@@ -95,7 +96,7 @@ final class WalRecovery {
   }
 
   void close(Exception cause) {
-    folders.values().forEach(folder -> NodeRecovery.closeAfter(cause, folder));
+    folders.values().forEach(folder -> DiskFiles.closeAfter(cause, folder));
   }
 
   private Optional<ReplicaFolder> find(int group) throws IOException {
@@ -129,20 +130,20 @@ final class WalRecovery {
   }
 
   private void repair(LogDamagedException damage) throws IOException {
-    try (LogRepair salvage = LogRepair.read(disk, WAL, owner)) {
+    try (LogRepair repair = LogRepair.read(disk, WAL, owner)) {
       Set<Integer> lost = new TreeSet<>(specs.keySet());
-      lost.addAll(salvage.cut());
-      lost.removeAll(salvage.whole());
+      lost.addAll(repair.cut());
+      lost.removeAll(repair.whole());
       Map<Integer, HardState> known = new TreeMap<>();
       for (int group : lost) {
-        known.put(group, salvage.hardState(group));
+        known.put(group, repair.hardState(group));
       }
       giveUp(lost, "a part of its log is damaged (" + damage.getMessage() + ")", known);
-      salvage.replaceLog(options.wal());
+      repair.replaceLog(options.wal());
       log.warn(
           "{}: the log is repaired: groups {} lost nothing, groups {} rejoin",
           options.name(),
-          salvage.whole(),
+          repair.whole(),
           lost);
     }
   }
@@ -202,7 +203,7 @@ final class WalRecovery {
       }
       Membership first = folder.isRejoining() ? Membership.EMPTY : spec.bootstrap();
       wal.create(group, new SnapshotMeta(0, 0, first));
-    } else if (spec.isNew() && waitsInVain(folder, wal.group(group).orElseThrow())) {
+    } else if (spec.isNew() && wasNeverContacted(folder, wal.group(group).orElseThrow())) {
       log.info("{}: has waited for a group that is new, as it is told now", name(group));
       folder.rejoined();
       wal.remove(group);
@@ -238,7 +239,7 @@ final class WalRecovery {
    * Whether the replica waits for a leader and no peer has contacted it. Any message from a peer,
    * even a heartbeat, would have left a term.
    */
-  private static boolean waitsInVain(ReplicaFolder folder, GroupLog log) {
+  private static boolean wasNeverContacted(ReplicaFolder folder, GroupLog log) {
     return log.base().index() == 0
         && log.base().membership().isEmpty()
         && log.lastIndex() == 0
@@ -253,14 +254,8 @@ final class WalRecovery {
     }
     if (a.vote() != b.vote() && a.vote() != HardState.NO_VOTE && b.vote() != HardState.NO_VOTE) {
       throw new ReplicaDamagedException(
-          name
-              + ": in term "
-              + a.term()
-              + " it voted for node "
-              + a.vote()
-              + " by its folder and for node "
-              + b.vote()
-              + " by its log");
+          "%s: in term %s it voted for node %s by its folder and for node %s by its log"
+              .formatted(name, a.term(), a.vote(), b.vote()));
     }
     return a.vote() == HardState.NO_VOTE ? b : a;
   }

@@ -32,7 +32,6 @@ final class ApplyQueue {
   private final ReplicaContext context;
   private final RaftCore core;
   private final StateMachineHandle stateMachine;
-  private final AppliedMemberships memberships;
   private final ClientRequests requests;
   private final LeaderClock leaderClock;
   private final List<ReadyRead> readyReads = new ArrayList<>();
@@ -57,13 +56,11 @@ final class ApplyQueue {
       ReplicaContext context,
       RaftCore core,
       StateMachineHandle stateMachine,
-      AppliedMemberships memberships,
       ClientRequests requests,
       LeaderClock leaderClock) {
     this.context = context;
     this.core = core;
     this.stateMachine = stateMachine;
-    this.memberships = memberships;
     this.requests = requests;
     this.leaderClock = leaderClock;
     this.applied = stateMachine.published;
@@ -79,10 +76,17 @@ final class ApplyQueue {
     return target;
   }
 
-  /** A log base at this position, with the membership in force there (H40). */
+  /**
+   * The metadata of a snapshot. It has the membership of its own position, never a newer one (H40).
+   *
+   * <p>After damage that membership may be unknown, and is then empty. This is safe: a replica that
+   * installs it neither votes nor campaigns until a later entry names the members. Waiting for such
+   * an entry could block forever, when committing it needs the follower that waits for the
+   * snapshot.
+   */
   SnapshotMeta baseAt(AppliedPosition position) {
     long index = position.index();
-    return new SnapshotMeta(index, position.term(), core.chainAt(index), memberships.at(index));
+    return new SnapshotMeta(index, position.term(), core.chainAt(index), core.membershipAt(index));
   }
 
   /** Entries up to {@code index} are committed and durable. */
@@ -103,7 +107,6 @@ final class ApplyQueue {
       return 0;
     }
     applied = position;
-    memberships.forgetBefore(position.index());
     return entries;
   }
 
@@ -116,7 +119,6 @@ final class ApplyQueue {
   void install(SnapshotMeta base) {
     target = base.index();
     submittedIndex = base.index();
-    memberships.resetTo(base);
     installing = new Installing(base, offered);
   }
 
@@ -140,7 +142,7 @@ final class ApplyQueue {
     return core.entries(submittedIndex + 1, target, Applier.PAGE_BYTES);
   }
 
-  void give(List<Entry> entries) {
+  void submit(List<Entry> entries) {
     List<PendingProposals.Proposal> proposals = new ArrayList<>(entries.size());
     long bytes = 0;
     for (int i = 0; i < entries.size(); i++) {
@@ -152,14 +154,13 @@ final class ApplyQueue {
         proposals.add(proposal);
       }
     }
-    memberships.note(entries);
     submittedIndex = entries.getLast().index();
     submittedBytes += bytes;
     context.applier.submit(new ApplierWork.Apply(stateMachine.group, entries, proposals, bytes));
   }
 
   /** Submits the reads that are ready, behind the entries. */
-  void giveReads(long term) {
+  void submitReads(long term) {
     for (ReadyRead read : readyReads) {
       if (!read.batch().calls().isEmpty()) {
         context.applier.submit(

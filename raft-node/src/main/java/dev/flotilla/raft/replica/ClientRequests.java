@@ -7,6 +7,7 @@ import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.apply.ApplierWork;
+import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.Effect;
 import dev.flotilla.raft.core.Effect.Refusal;
 import dev.flotilla.raft.core.Input;
@@ -66,15 +67,13 @@ final class ClientRequests {
 
   ClientRequests(
       ReplicaContext context,
-      int group,
-      GroupMetrics metrics,
-      StateMachine stateMachine,
+      StateMachineHandle handle,
       InflightLimit inflight,
       LeaderClock leaderClock) {
     this.context = context;
-    this.group = group;
-    this.metrics = metrics;
-    this.stateMachine = stateMachine;
+    this.group = handle.group;
+    this.metrics = handle.metrics;
+    this.stateMachine = handle.machine;
     this.inflight = inflight;
     this.leaderClock = leaderClock;
   }

@@ -3,6 +3,7 @@ package dev.flotilla.raft.replica;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.raft.NodeEvents;
 import dev.flotilla.raft.NodeMetrics;
+import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.core.Message;
@@ -19,8 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class DiskSpaceMonitor {
   private static final Logger log = LoggerFactory.getLogger(DiskSpaceMonitor.class);
-  private static final long LOOK_EVERY_NANOS = 1_000_000_000L;
-  private static final long LOOK_OFTEN_NANOS = 50_000_000L;
+  private static final long INTERVAL_NANOS = 1_000_000_000L;
+  private static final long SHORT_INTERVAL_NANOS = 50_000_000L;
 
   /** Below this multiple of the reserve, the disk could fill up within a second. */
   private static final int CLOSE_FACTOR = 4;
@@ -39,43 +40,42 @@ public final class DiskSpaceMonitor {
   private final String node;
   private final NodeEvents events;
   private long usableBytes;
-  private boolean looked;
-  private long lookedNanos;
+  private boolean measured;
+  private long measuredNanos;
   private boolean full;
   private boolean critical;
   private boolean low;
-  private long lookEveryNanos = LOOK_EVERY_NANOS;
+  private long intervalNanos = INTERVAL_NANOS;
 
-  public DiskSpaceMonitor(
-      Disk disk, long reserveBytes, NodeMetrics metrics, String node, NodeEvents events) {
+  DiskSpaceMonitor(Disk disk, NodeOptions options, NodeMetrics metrics, NodeEvents events) {
     this.disk = disk;
-    this.reserveBytes = reserveBytes;
+    this.reserveBytes = options.limits().diskReserveBytes();
     this.metrics = metrics;
-    this.node = node;
+    this.node = options.name();
     this.events = events;
   }
 
   /** Free space on the disk; 0 when it could not be measured. */
   public long usableBytes(long nowNanos) {
-    look(nowNanos);
+    measure(nowNanos);
     return usableBytes;
   }
 
   /** Whether leaders refuse commands that need room. */
   public boolean isFull(long nowNanos) {
-    look(nowNanos);
+    measure(nowNanos);
     return full;
   }
 
   /** Whether leaders refuse all commands, and followers ignore appended ones. */
   boolean isCritical(long nowNanos) {
-    look(nowNanos);
+    measure(nowNanos);
     return critical;
   }
 
   /** Whether little more than the reserve is left. */
   boolean isLow(long nowNanos) {
-    look(nowNanos);
+    measure(nowNanos);
     return low;
   }
 
@@ -90,19 +90,18 @@ public final class DiskSpaceMonitor {
     }
     for (Entry entry : append.entries()) {
       if (entry.kind() == EntryKind.COMMAND) {
-        look(nowNanos);
-        return critical;
+        return isCritical(nowNanos);
       }
     }
     return false;
   }
 
-  private void look(long nowNanos) {
-    if (looked && nowNanos - lookedNanos < lookEveryNanos) {
+  private void measure(long nowNanos) {
+    if (measured && nowNanos - measuredNanos < intervalNanos) {
       return;
     }
-    looked = true;
-    lookedNanos = nowNanos;
+    measured = true;
+    measuredNanos = nowNanos;
     try {
       long usable = disk.usableBytes();
       usableBytes = usable;
@@ -126,7 +125,7 @@ public final class DiskSpaceMonitor {
       full = nowFull;
       critical = usable < reserveBytes / CRITICAL_DIVISOR;
       low = usable < LOW_FACTOR * reserveBytes;
-      lookEveryNanos = usable < CLOSE_FACTOR * reserveBytes ? LOOK_OFTEN_NANOS : LOOK_EVERY_NANOS;
+      intervalNanos = usable < CLOSE_FACTOR * reserveBytes ? SHORT_INTERVAL_NANOS : INTERVAL_NANOS;
       metrics.diskFull.set(full);
     } catch (IOException e) {
       // A failed measurement changes nothing: if the disk is broken, the log fails.

@@ -66,7 +66,7 @@ public final class LeadershipTransfers {
     }
     requests.add(request);
     for (Replica replica : List.copyOf(request.open.values())) {
-      replica.transfer(wanted.getTarget(), ended -> ended(request, replica, ended));
+      replica.transfers.start(wanted.getTarget(), ended -> ended(request, replica, ended));
     }
     finish(nowNanos);
   }

@@ -15,32 +15,32 @@ final class LogThrottle {
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
   /** When each role was last logged since the current leader was found, or the last one lost. */
-  private final EnumMap<Role, Long> said = new EnumMap<>(Role.class);
+  private final EnumMap<Role, Long> logged = new EnumMap<>(Role.class);
 
   private long term;
   private int leader;
   private long minuteNanos;
-  private int saidThisMinute;
+  private int loggedThisMinute;
   private long suppressed;
 
   boolean isDue(RoleChanged change, long nowNanos) {
     if (change.term() != term || nowNanos - minuteNanos >= MINUTE_NANOS) {
       minuteNanos = nowNanos;
-      saidThisMinute = 0;
+      loggedThisMinute = 0;
     }
     if (change.term() != term || change.leader() != leader) {
       term = change.term();
       leader = change.leader();
-      said.clear();
+      logged.clear();
     }
-    Long saidNanos = said.get(change.role());
-    if (saidThisMinute == MAX_A_MINUTE
-        || (saidNanos != null && nowNanos - saidNanos < MINUTE_NANOS)) {
+    Long loggedNanos = logged.get(change.role());
+    if (loggedThisMinute == MAX_A_MINUTE
+        || (loggedNanos != null && nowNanos - loggedNanos < MINUTE_NANOS)) {
       suppressed++;
       return false;
     }
-    said.put(change.role(), nowNanos);
-    saidThisMinute++;
+    logged.put(change.role(), nowNanos);
+    loggedThisMinute++;
     return true;
   }
 

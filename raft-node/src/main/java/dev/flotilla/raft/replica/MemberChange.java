@@ -1,5 +1,6 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ChangeStage;
@@ -78,32 +79,19 @@ final class MemberChange {
     this.context = context;
     this.replica = replica;
     this.listener = listener;
-    switch (request.getChangeCase()) {
-      case ADD -> {
-        newcomer = request.getAdd().getNode();
-        address = request.getAdd().getAddress();
-        leaver = 0;
-        goal = "adding node " + newcomer;
-      }
-      case REMOVE -> {
-        newcomer = 0;
-        address = "";
-        leaver = request.getRemove().getNode();
-        goal = "removing node " + leaver;
-      }
-      case REPLACE -> {
-        newcomer = request.getReplace().getReplacement().getNode();
-        address = request.getReplace().getReplacement().getAddress();
-        leaver = request.getReplace().getNode();
-        goal = "replacing node " + leaver + " by node " + newcomer;
-      }
-      default -> {
-        newcomer = 0;
-        address = "";
-        leaver = 0;
-        goal = "nothing";
-      }
-    }
+    // Parts that the request does not have read as 0 and "".
+    AddMember added =
+        request.hasReplace() ? request.getReplace().getReplacement() : request.getAdd();
+    newcomer = added.getNode();
+    address = added.getAddress();
+    leaver = request.hasReplace() ? request.getReplace().getNode() : request.getRemove().getNode();
+    goal =
+        switch (request.getChangeCase()) {
+          case ADD -> "adding node " + newcomer;
+          case REMOVE -> "removing node " + leaver;
+          case REPLACE -> "replacing node " + leaver + " by node " + newcomer;
+          case CHANGE_NOT_SET -> "nothing";
+        };
     timeoutMillis =
         request.getTimeoutMillis() == 0
             ? DEFAULT_TIMEOUT_MILLIS
@@ -189,7 +177,7 @@ final class MemberChange {
     Membership target = learnerFirst ? withLearner(membership) : without(membership, leaver);
     String objection = learnerFirst ? null : objectionTo(target, status);
     if (objection != null) {
-      end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, objection);
+      refuse(objection);
       return;
     }
     if (target.equals(membership)) {
@@ -212,8 +200,7 @@ final class MemberChange {
    */
   private void awaitConnection() {
     if (context.nowNanos - stepDeadlineNanos >= 0) {
-      end(
-          ChangeStage.CHANGE_STAGE_NOT_APPLIED,
+      refuse(
           "node "
               + newcomer
               + " is not connected to this node: start it first, with a cluster file that names "
@@ -253,13 +240,8 @@ final class MemberChange {
             .count();
     return alive > target.voters().size() / 2
         ? null
-        : "without node "
-            + leaver
-            + " only "
-            + alive
-            + " of "
-            + target.voters().size()
-            + " voters answer, and the group would stop";
+        : "without node %s only %s of %s voters answer, and the group would stop"
+            .formatted(leaver, alive, target.voters().size());
   }
 
   /**
@@ -272,7 +254,7 @@ final class MemberChange {
       return true;
     }
     if (refusal == Refusal.INVALID || context.nowNanos - stepDeadlineNanos >= 0) {
-      refused(
+      stepRefused(
           switch (refusal) {
             case NOT_LEADER -> "this node does not lead the group";
             case TRANSFERRING -> "leadership is being transferred";
@@ -288,13 +270,13 @@ final class MemberChange {
     return false;
   }
 
-  private void refused(String reason) {
+  private void stepRefused(String reason) {
     if (stage == Stage.GIVING_UP) {
       end(
           ChangeStage.CHANGE_STAGE_UNKNOWN,
           "node " + newcomer + " did not catch up in time and is a learner still: " + reason);
     } else {
-      end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, reason);
+      refuse(reason);
     }
   }
 
@@ -304,9 +286,7 @@ final class MemberChange {
       begun = true;
       enter(Stage.CHANGING_VOTERS, status);
     } else if (!membership.contains(newcomer)) {
-      end(
-          ChangeStage.CHANGE_STAGE_NOT_APPLIED,
-          "node " + newcomer + " is no longer a learner of the group");
+      refuse("node " + newcomer + " is no longer a learner of the group");
     } else if (context.nowNanos - deadlineNanos >= 0) {
       stepDeadlineNanos = context.nowNanos + STEP_TIMEOUT_NANOS;
       deadlineNanos = stepDeadlineNanos + STEP_TIMEOUT_NANOS;
@@ -330,13 +310,9 @@ final class MemberChange {
         checkDeadline(status);
       }
     } else if (status.membershipSettled()) {
-      end(
-          ChangeStage.CHANGE_STAGE_NOT_APPLIED,
-          "node "
-              + newcomer
-              + " did not catch up within "
-              + timeoutMillis
-              + " ms and was removed again");
+      refuse(
+          "node %s did not catch up within %s ms and was removed again"
+              .formatted(newcomer, timeoutMillis));
     } else {
       checkDeadline(status);
     }
@@ -382,11 +358,16 @@ final class MemberChange {
           ChangeStage.CHANGE_STAGE_UNKNOWN,
           reason + ": the group's next leader may finish it, ask that one for the members");
     } else {
-      end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, reason);
+      refuse(reason);
     }
   }
 
-  void end(ChangeStage how, String message) {
+  /** Ends a change that had no effect. */
+  void refuse(String reason) {
+    end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, reason);
+  }
+
+  private void end(ChangeStage how, String message) {
     stage = Stage.ENDED;
     log.info(
         "{} {} in term {}: {}: {}: {}",

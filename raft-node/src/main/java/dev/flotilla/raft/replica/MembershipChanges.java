@@ -38,22 +38,19 @@ public final class MembershipChanges {
     }
     MemberChange change = new MemberChange(context, replica, request, listener);
     if (!replica.leads()) {
-      change.end(
-          ChangeStage.CHANGE_STAGE_NOT_APPLIED,
+      change.refuse(
           "this node does not lead "
               + replica.name
               + (replica.leader() == 0 ? "" : ", node " + replica.leader() + " does"));
       return;
     }
     if (before != null && !before.hasEnded()) {
-      change.end(
-          ChangeStage.CHANGE_STAGE_NOT_APPLIED,
-          "one change at a time: this node is " + before.goal() + " already");
+      change.refuse("one change at a time: this node is " + before.goal() + " already");
       return;
     }
     String objection = change.objection();
     if (objection != null) {
-      change.end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, objection);
+      change.refuse(objection);
       return;
     }
     running.put(group, change);

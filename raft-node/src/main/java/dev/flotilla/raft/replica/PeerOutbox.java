@@ -1,7 +1,7 @@
 package dev.flotilla.raft.replica;
 
 import dev.flotilla.proto.raft.v1.MessageBatch;
-import dev.flotilla.proto.raft.v1.RaftMessage;
+import dev.flotilla.raft.core.Effect;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.Message;
 import dev.flotilla.raft.env.Clock;
@@ -40,7 +40,7 @@ public final class PeerOutbox {
   /**
    * @param disk sent along, because a node without room should not lead
    */
-  public PeerOutbox(Transport transport, Clock clock, DiskSpaceMonitor disk) {
+  PeerOutbox(Transport transport, Clock clock, DiskSpaceMonitor disk) {
     this.transport = transport;
     this.clock = clock;
     this.disk = disk;
@@ -66,30 +66,18 @@ public final class PeerOutbox {
    * @param incarnation of the sending replica
    * @param groupMillis the group's time in heartbeats and vote replies; 0 otherwise
    */
-  void addImmediate(int group, Message message, long incarnation, long groupMillis) {
-    add(immediate, group, message, incarnation, groupMillis);
-  }
-
-  /** See {@link #addImmediate}. */
-  void addAfterDurable(int group, Message message, long incarnation, long groupMillis) {
-    Pending pending = afterDurable.computeIfAbsent(message.to(), peer -> new Pending());
-    // Never sent early, whatever the size: only replies and votes wait for the disk, and they are
-    // small.
+  void add(int group, Effect.Send send, long incarnation, long groupMillis) {
+    Message message = send.message();
+    boolean now = send.when() == Effect.Durability.IMMEDIATE;
+    Pending pending =
+        (now ? immediate : afterDurable).computeIfAbsent(message.to(), peer -> new Pending());
     pending.batch.addMessages(MessageCodec.encode(group, message, incarnation, groupMillis));
-  }
-
-  private void add(
-      Map<Integer, Pending> queues,
-      int group,
-      Message message,
-      long incarnation,
-      long groupMillis) {
-    Pending pending = queues.computeIfAbsent(message.to(), peer -> new Pending());
-    RaftMessage encoded = MessageCodec.encode(group, message, incarnation, groupMillis);
-    pending.batch.addMessages(encoded);
-    pending.bytes += sizeOf(message);
-    if (pending.bytes >= BATCH_BYTES) {
-      send(message.to(), pending);
+    // What waits for the disk is never sent early. Only replies and votes do, and they are small.
+    if (now) {
+      pending.bytes += sizeOf(message);
+      if (pending.bytes >= BATCH_BYTES) {
+        send(message.to(), pending);
+      }
     }
   }
 

@@ -4,7 +4,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
 import dev.flotilla.raft.GroupMetrics;
-import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.Applier;
 import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.apply.ApplyEvent;
@@ -16,7 +15,6 @@ import dev.flotilla.raft.core.Effects;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.Input;
-import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.MembershipStatus;
 import dev.flotilla.raft.core.Message;
@@ -28,15 +26,12 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.CommandFrame;
-import dev.flotilla.raft.request.InflightLimit;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,9 +48,10 @@ public final class Replica implements Effects {
   public final int group;
   public final String name;
   public final GroupMetrics metrics;
-  public final ClientRequests requests;
+  public final ReplicaFolder folder;
+  public final ReplicaTransfers transfers;
   public final ReplicaMembers members;
-  private final ReplicaFolder folder;
+  private final ClientRequests requests;
   private final ReplicaIdentity identity;
   private final LeaderClock leaderClock;
   private final ReplicaContext context;
@@ -67,8 +63,6 @@ public final class Replica implements Effects {
   private final ApplyQueue applyQueue;
   private final ReplicaEvents events;
   private final WakeSchedule wake = new WakeSchedule();
-  private final FullDiskTransfer fullDisk;
-  private final TransferWaiters transferWaiters = new TransferWaiters();
 
   private Role role = Role.FOLLOWER;
   private long term;
@@ -84,39 +78,42 @@ public final class Replica implements Effects {
   private @Nullable HardState writtenHardState;
 
   private long wakeProposalId;
-  private final ReplicaEnd end;
 
-  public Replica(
-      ReplicaContext context,
-      ReplicaSpec spec,
-      ReplicaFolder folder,
-      RaftCore core,
-      GroupLog stored,
-      AppliedMemberships memberships,
-      StateMachineHandle stateMachine,
-      InflightLimit backlog) {
+  /** The last membership change passed to the core, and why it was refused. */
+  private long changeProposalId;
+
+  private @Nullable Refusal changeRefusal;
+
+  private boolean draining;
+  private @Nullable String failure;
+
+  public Replica(ReplicaContext context, RecoveredReplica recovered) {
     this.context = context;
-    this.group = spec.group();
-    this.name = spec.name();
+    this.group = recovered.spec().group();
+    this.name = recovered.spec().name();
     this.events = new ReplicaEvents(context.events, context.options.name(), group, name);
-    this.folder = folder;
+    this.folder = recovered.folder();
     this.identity = folder.identity();
-    this.core = core;
+    this.stored = recovered.log();
+    this.stateMachine = recovered.stateMachine();
+    long applied = stateMachine.published.index();
+    this.core =
+        new RaftCore(
+            context.options.node(),
+            context.options.raft(),
+            context.env.random().stream("raft/g" + group),
+            new RaftCore.Recovered(stored.hardState(), stored, applied, identity),
+            context.nowNanos);
     this.members = new ReplicaMembers(context.options, core);
-    this.stored = stored;
-    this.stateMachine = stateMachine;
     this.metrics = stateMachine.metrics;
     this.leaderClock =
         new LeaderClock(
             context.clock,
             stateMachine.machine.clockMillis(),
             () -> core.reachedByQuorum(context.wallClocks::millis));
-    this.requests =
-        new ClientRequests(context, group, metrics, stateMachine.machine, backlog, leaderClock);
-    this.applyQueue =
-        new ApplyQueue(context, core, stateMachine, memberships, requests, leaderClock);
-    this.end = new ReplicaEnd(folder, events, requests, applyQueue, transferWaiters);
-    this.fullDisk = new FullDiskTransfer(context);
+    this.requests = new ClientRequests(context, stateMachine, recovered.inflight(), leaderClock);
+    this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
+    this.transfers = new ReplicaTransfers(context, this);
     this.compaction = new CompactionPolicy(context.options.limits(), stored, context.nowNanos);
     this.snapshots = new ReplicaSnapshots(context, group, metrics);
     CoreStatus status = core.status(context.nowNanos);
@@ -126,7 +123,7 @@ public final class Replica implements Effects {
   }
 
   public boolean leads() {
-    return role == Role.LEADER && !end.hasFailed();
+    return role == Role.LEADER && failure == null;
   }
 
   /** The leader's node id; 0 = unknown. */
@@ -140,11 +137,7 @@ public final class Replica implements Effects {
 
   /** Why this replica failed; null while it works. */
   public @Nullable String failure() {
-    return end.failure();
-  }
-
-  SnapshotMeta base() {
-    return stored.base();
+    return failure;
   }
 
   public CoreStatus status() {
@@ -160,7 +153,7 @@ public final class Replica implements Effects {
   }
 
   public ReplicaView view() {
-    return new ReplicaView(status(), end.failure(), this::entries);
+    return new ReplicaView(status(), failure, this::entries);
   }
 
   private List<Entry> entries(long from, long to) {
@@ -172,17 +165,17 @@ public final class Replica implements Effects {
   }
 
   public boolean isQuiescent() {
-    return !end.hasFailed() && core.isQuiescent();
+    return failure == null && core.isQuiescent();
   }
 
   public boolean has(int node) {
-    return !end.hasFailed() && status().membership().contains(node);
+    return failure == null && status().membership().contains(node);
   }
 
   // ---------------------------------------------------------------- inputs
 
   public void step(Input input) {
-    if (end.hasFailed()) {
+    if (failure != null) {
       return;
     }
     try {
@@ -192,27 +185,17 @@ public final class Replica implements Effects {
     } catch (UncheckedIOException e) {
       throw new StorageFailure("reading the log of " + name, e);
     } catch (RuntimeException | Error e) {
-      end.fail("the core failed on " + input.getClass().getSimpleName(), e, term);
+      fail("the core failed on " + input.getClass().getSimpleName(), e);
     }
   }
 
   /** Steps the core when a timer is due, and expires requests. */
   public void tick() {
-    if (!end.hasFailed() && context.nowNanos >= core.nextDeadlineNanos()) {
+    if (failure == null && context.nowNanos >= core.nextDeadlineNanos()) {
       step(new Input.Tick());
     }
     requests.expire();
-    fullDisk.tick(this);
-  }
-
-  /** Whether {@link #contacts} may have changed since the last call. */
-  public boolean takeMembersChanged() {
-    return members.takeMembersChanged();
-  }
-
-  /** All nodes that this group needs connections to, this one included. */
-  public SortedMap<Integer, Member> contacts() {
-    return core.contacts();
+    transfers.startIfDiskFull();
   }
 
   /**
@@ -234,7 +217,12 @@ public final class Replica implements Effects {
   }
 
   public void take(ClientCall call) {
-    if (!end.refuses(call)) {
+    if (failure != null) {
+      requests.refuse(
+          call, ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped: " + failure);
+    } else if (draining) {
+      requests.refuse(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node is shutting down");
+    } else {
       requests.take(call);
     }
   }
@@ -245,11 +233,9 @@ public final class Replica implements Effects {
   }
 
   public void submitGathered() {
-    if (requests.hasGathered()) {
-      requests.submit(this::step);
-      if (end.hasFailed()) {
-        end.refuseOpen();
-      }
+    requests.submit(this::step);
+    if (failure != null) {
+      answerOpen(ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped");
     }
   }
 
@@ -291,7 +277,7 @@ public final class Replica implements Effects {
         (sent.success() ? metrics.snapshotsSent : metrics.snapshotsFailed).incrementAndGet();
         step(new Input.SnapshotSent(sent.peer(), sent.success(), sent.index()));
       }
-      case ApplyEvent.MachineFailed failed -> end.fail(failed.reason(), failed.cause(), term);
+      case ApplyEvent.MachineFailed failed -> fail(failed.reason(), failed.cause());
     }
   }
 
@@ -313,25 +299,17 @@ public final class Replica implements Effects {
     }
   }
 
-  public void transfer(int target, Consumer<Effect.TransferEnded> waiter) {
-    boolean running = status().transferring();
-    transferWaiters.add(waiter);
-    if (!running) {
-      int successor = target != 0 ? target : WarmSuccessor.of(status(), context);
-      step(new Input.TransferLeadership(successor));
-    }
-  }
-
   /** Starts a membership change in the core. Returns null when it started, else the reason. */
   @Nullable Refusal change(Membership target) {
-    members.asking(requests.nextId());
-    step(new Input.ChangeMembership(members.asked(), leaderClock.millis(), target));
-    return !end.hasFailed() ? members.refusal() : Refusal.NOT_LEADER;
+    changeProposalId = requests.nextId();
+    changeRefusal = null;
+    step(new Input.ChangeMembership(changeProposalId, leaderClock.millis(), target));
+    return failure == null ? changeRefusal : Refusal.NOT_LEADER;
   }
 
   /** Whether this replica is a member of its group, according to its own log. */
   public boolean isMember() {
-    return !end.hasFailed() && status().membershipStatus() == MembershipStatus.MEMBER;
+    return failure == null && status().membershipStatus() == MembershipStatus.MEMBER;
   }
 
   /** Proposes the command that the state machine waits for, when it is due. */
@@ -355,7 +333,7 @@ public final class Replica implements Effects {
 
   /** Until an entry of this leader's term is applied, the log may already hold the command. */
   private boolean mayProposeWake() {
-    return leads() && !end.isDraining() && applyQueue.applied().term() == term;
+    return leads() && !draining && applyQueue.applied().term() == term;
   }
 
   // ---------------------------------------------------------------- effects
@@ -378,15 +356,15 @@ public final class Replica implements Effects {
       case Effect.ProposalAccepted accepted -> {
         if (accepted.proposalId() == wakeProposalId) {
           wake.proposed(accepted.index());
-        } else if (!members.hasAsked(accepted.proposalId())) {
+        } else if (accepted.proposalId() != changeProposalId) {
           requests.accepted(accepted.proposalId(), accepted.index(), accepted.term());
         }
       }
       case Effect.ProposalRefused refused -> {
         if (refused.proposalId() == wakeProposalId) {
           wake.refused(context.nowNanos);
-        } else if (members.hasAsked(refused.proposalId())) {
-          members.refused(refused.reason());
+        } else if (refused.proposalId() == changeProposalId) {
+          changeRefusal = refused.reason();
         } else {
           requests.refused(refused.proposalId(), refused.reason());
         }
@@ -401,11 +379,11 @@ public final class Replica implements Effects {
         metrics.compactions.incrementAndGet();
       }
       case Effect.RoleChanged changed -> roleChanged(changed);
-      case Effect.TransferEnded ended -> transferWaiters.tell(ended);
+      case Effect.TransferEnded ended -> transfers.ended(ended);
       case Effect.UnknownPeerHeard heard -> events.unknownPeer(heard, term);
       case Effect.RemovalLearned learned -> events.removed(learned, term);
       case Effect.LogDiffers differs -> events.logDiffers(differs, term);
-      case Effect.LogRefuted refuted -> throw end.logRefuted(refuted.index());
+      case Effect.LogRefuted refuted -> throw folder.markLogRefuted(refuted.index());
       case Effect.MembershipChanged changed -> {
         members.changed(changed.index());
         publishLeadership();
@@ -424,12 +402,7 @@ public final class Replica implements Effects {
           case Message.VoteReply vote -> leaderClock.millis();
           default -> 0;
         };
-    switch (send.when()) {
-      case IMMEDIATE ->
-          context.peers.addImmediate(group, send.message(), identity.incarnation(), groupMillis);
-      case AFTER_DURABLE ->
-          context.peers.addAfterDurable(group, send.message(), identity.incarnation(), groupMillis);
-    }
+    context.peers.add(group, send, identity.incarnation(), groupMillis);
   }
 
   private void install(SnapshotMeta base) {
@@ -440,7 +413,7 @@ public final class Replica implements Effects {
 
   private void roleChanged(Effect.RoleChanged changed) {
     boolean led = role == Role.LEADER;
-    boolean sameReign = led && changed.role() == Role.LEADER && changed.term() == term;
+    boolean stillLeads = led && changed.role() == Role.LEADER && changed.term() == term;
     role = changed.role();
     term = changed.term();
     leader = changed.leader();
@@ -449,7 +422,7 @@ public final class Replica implements Effects {
       metrics.leaderChanges.incrementAndGet();
     }
     publishLeadership();
-    if (!sameReign) {
+    if (!stillLeads) {
       if (role == Role.LEADER) {
         leaderClock.lead();
       }
@@ -490,7 +463,7 @@ public final class Replica implements Effects {
 
   /** All writes so far are durable: notifies the core and installs a waiting snapshot. */
   public void durable() {
-    if (!end.hasFailed()) {
+    if (failure == null) {
       applyQueue.durable();
     }
     HardState hardState = writtenHardState;
@@ -509,7 +482,7 @@ public final class Replica implements Effects {
    * Submits committed entries to the applier within the window, then the reads that wait for them.
    */
   public void submitCommitted() {
-    if (end.hasFailed()) {
+    if (failure != null) {
       return;
     }
     while (applyQueue.isDue()) {
@@ -519,24 +492,24 @@ public final class Replica implements Effects {
       } catch (UncheckedIOException e) {
         throw new StorageFailure("reading committed entries of " + name, e);
       } catch (RuntimeException | Error e) {
-        end.fail("the core failed to give committed entries", e, term);
+        fail("the core failed to give committed entries", e);
         return;
       }
-      applyQueue.give(entries);
+      applyQueue.submit(entries);
     }
-    applyQueue.giveReads(term);
-    stateMachine.loopWaits = end.isDraining() || applyQueue.isBehind();
+    applyQueue.submitReads(term);
+    stateMachine.loopWaits = draining || applyQueue.isBehind();
   }
 
   public void compactIfDue() {
-    if (!end.hasFailed() && compaction.isDue(context.nowNanos)) {
+    if (failure == null && compaction.isDue(context.nowNanos)) {
       startCompaction(false);
     }
   }
 
   /** The node's log is over its limit, and this group holds the oldest segment (H53). */
   public void compactNow() {
-    if (!end.hasFailed() && compaction.mayFlush(context.nowNanos)) {
+    if (failure == null && compaction.mayFlush(context.nowNanos)) {
       startCompaction(true);
     }
   }
@@ -548,7 +521,7 @@ public final class Replica implements Effects {
 
   /** When this replica needs the next pass, on the monotonic clock. */
   public long nextDeadlineNanos() {
-    if (end.hasFailed()) {
+    if (failure != null) {
       return Long.MAX_VALUE;
     }
     long deadline = Math.min(core.nextDeadlineNanos(), requests.nextDeadlineNanos());
@@ -560,22 +533,33 @@ public final class Replica implements Effects {
 
   /** Refuses new requests; those in flight are finished. */
   public void drain() {
-    end.drain();
+    draining = true;
     stateMachine.loopWaits = true;
   }
 
   /** Whether no request or entry is in flight. */
   public boolean isDrained() {
-    return end.isDrained();
+    return failure != null || (requests.isIdle() && applyQueue.isDone());
   }
 
   /** Answers all open requests because the node stops. */
   public void close(ErrorCode error, String message) {
-    end.close(error, message);
+    answerOpen(error, message);
+    transfers.ended(new Effect.TransferEnded(0, message));
   }
 
-  /** The node ends because this replica's state is damaged: the next start replaces it. */
-  public void markStateDamaged() {
-    end.stateDamaged();
+  private void fail(String reason, Throwable cause) {
+    if (failure == null) {
+      failure = reason + ": " + cause;
+      events.failed(reason, cause, term);
+      answerOpen(ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped");
+      transfers.ended(new Effect.TransferEnded(0, "the replica stopped"));
+    }
+  }
+
+  /** No request stays unanswered when a replica ends (H31). */
+  private void answerOpen(ErrorCode error, String message) {
+    requests.close(error, message);
+    applyQueue.refuseReads(error, message);
   }
 }

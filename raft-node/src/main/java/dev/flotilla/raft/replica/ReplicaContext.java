@@ -1,5 +1,6 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeEvents;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
@@ -13,6 +14,7 @@ import java.util.Map;
 /** Shared by the loop and its replicas. The loop's thread only. */
 public final class ReplicaContext {
   public final NodeOptions options;
+  public final NodeEnvironment env;
   public final Clock clock;
   public final NodeMetrics metrics;
   public final PeerOutbox peers;
@@ -20,7 +22,7 @@ public final class ReplicaContext {
   final SnapshotWorker snapshots;
   public final DiskSpaceMonitor disk;
   final NodeEvents events;
-  public final WallClocks wallClocks;
+  final WallClocks wallClocks;
   public final ReplyOutbox replies = new ReplyOutbox();
 
   /** The last report of each other node. */
@@ -31,20 +33,19 @@ public final class ReplicaContext {
 
   public ReplicaContext(
       NodeOptions options,
-      Clock clock,
+      NodeEnvironment env,
       NodeMetrics metrics,
-      PeerOutbox peers,
+      NodeEvents events,
       Applier applier,
-      SnapshotWorker snapshots,
-      DiskSpaceMonitor disk,
-      NodeEvents events) {
+      SnapshotWorker snapshots) {
     this.options = options;
-    this.clock = clock;
+    this.env = env;
+    this.clock = env.clock();
     this.metrics = metrics;
-    this.peers = peers;
     this.applier = applier;
     this.snapshots = snapshots;
-    this.disk = disk;
+    this.disk = new DiskSpaceMonitor(env.disk(), options, metrics, events);
+    this.peers = new PeerOutbox(env.transport(), clock, disk);
     this.events = events;
     this.wallClocks = new WallClocks(options.node(), clock);
     this.nowNanos = clock.nanoTime();

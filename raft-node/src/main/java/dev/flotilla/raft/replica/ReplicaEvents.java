@@ -75,7 +75,7 @@ final class ReplicaEvents {
   }
 
   void unknownPeer(Effect.UnknownPeerHeard heard, long term) {
-    String bound = Long.toHexString(heard.bound());
+    String registered = Long.toHexString(heard.registered());
     String speaks = Long.toHexString(heard.incarnation());
     log.warn(
         "{} {} in term {}: node {} is bound to replica {}, what {} says is not counted",
@@ -83,7 +83,7 @@ final class ReplicaEvents {
         name,
         term,
         heard.node(),
-        bound,
+        registered,
         speaks);
     add(
         EventKind.EVENT_KIND_UNKNOWN_PEER,
@@ -116,14 +116,8 @@ final class ReplicaEvents {
         EventKind.EVENT_KIND_FAILED,
         term,
         0,
-        "the logs of "
-            + name
-            + " on "
-            + node
-            + " and n"
-            + differs.node()
-            + " differ at "
-            + differs.index());
+        "the logs of %s on %s and n%s differ at %s"
+            .formatted(name, node, differs.node(), differs.index()));
   }
 
   void members(Effect.MembershipChanged changed, long term, int leader) {

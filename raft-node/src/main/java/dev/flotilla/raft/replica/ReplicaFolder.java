@@ -3,7 +3,7 @@ package dev.flotilla.raft.replica;
 import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.ReplicaIdentity;
 import dev.flotilla.raft.env.Disk;
-import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.log.LogIdentity;
 import dev.flotilla.raft.log.ReplicaDamagedException;
 import dev.flotilla.raft.log.ReplicaFile;
@@ -162,22 +162,28 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /** Makes the next start replace the state. */
-  void markStateDamaged() throws IOException {
-    mark(DAMAGED_MARK);
-  }
-
-  /** Makes the next start replace log, state and identity. */
-  void markLogRefuted() throws IOException {
-    mark(REFUTED_MARK);
-  }
-
-  private void mark(String name) throws IOException {
-    if (!disk.exists(path + name)) {
-      try (DiskFile mark = disk.open(path + name, Disk.OpenMode.CREATE_NEW)) {
-        mark.sync();
-      }
-      disk.syncDirectory(path);
+  public void markStateDamaged() {
+    try {
+      DiskFiles.createMarker(disk, path + DAMAGED_MARK);
+    } catch (IOException e) {
+      // The next start detects the damage itself.
+      log.warn("{}: the damage to its state is not noted", name, e);
     }
+  }
+
+  /**
+   * Makes the next start replace log, state and identity. Returns the failure that ends the node.
+   */
+  StorageFailure markLogRefuted(long index) {
+    IOException damage =
+        new IOException("a quorum of the group has another log at " + index + " than this replica");
+    try {
+      DiskFiles.createMarker(disk, path + REFUTED_MARK);
+    } catch (IOException e) {
+      // After the next start the group refutes the log again.
+      damage.addSuppressed(e);
+    }
+    return new StorageFailure("comparing the log of " + name, damage);
   }
 
   /** Whether a quorum had another log than this replica in its life before. */

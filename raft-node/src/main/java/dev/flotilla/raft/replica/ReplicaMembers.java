@@ -1,24 +1,18 @@
 package dev.flotilla.raft.replica;
 
 import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.core.Effect.Refusal;
 import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.RaftCore;
-import org.jspecify.annotations.Nullable;
+import java.util.SortedMap;
 
-/** The members of one replica's group, and its last membership change. The loop's thread only. */
-final class ReplicaMembers {
+/** The members of one replica's group. The loop's thread only. */
+public final class ReplicaMembers {
   private final NodeOptions options;
   private final RaftCore core;
   private boolean membersChanged = true;
 
   /** Index of the newest membership until it is applied; 0 for none. */
   private long newIndex;
-
-  /** The id of the last membership change passed to the core, and why it was refused. */
-  private long proposalId;
-
-  private @Nullable Refusal refusal;
 
   ReplicaMembers(NodeOptions options, RaftCore core) {
     this.options = options;
@@ -39,8 +33,8 @@ final class ReplicaMembers {
     }
   }
 
-  /** Whether {@link RaftCore#contacts} may have changed since the last call. */
-  boolean takeMembersChanged() {
+  /** Whether {@link #contacts} may have changed since the last call. */
+  public boolean takeChanged() {
     boolean changed = membersChanged;
     membersChanged = false;
     return changed;
@@ -52,25 +46,8 @@ final class ReplicaMembers {
     return options.addressOf(node, member == null ? "" : member.address());
   }
 
-  /** Records the id of a membership change before it is passed to the core. */
-  void asking(long id) {
-    proposalId = id;
-    refusal = null;
-  }
-
-  long asked() {
-    return proposalId;
-  }
-
-  boolean hasAsked(long id) {
-    return id == proposalId;
-  }
-
-  void refused(Refusal reason) {
-    refusal = reason;
-  }
-
-  @Nullable Refusal refusal() {
-    return refusal;
+  /** All nodes that this group needs connections to, this one included. */
+  public SortedMap<Integer, Member> contacts() {
+    return core.contacts();
   }
 }

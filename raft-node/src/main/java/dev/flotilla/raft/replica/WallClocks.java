@@ -9,7 +9,7 @@ import java.util.Map;
  * batches, a reading advances with this node's monotonic clock, so a jump of this node's wall clock
  * affects no other reading. The loop's thread only.
  */
-public final class WallClocks {
+final class WallClocks {
   /** No recent reading. Smaller than every time. */
   static final long UNKNOWN = Long.MIN_VALUE;
 
@@ -22,13 +22,13 @@ public final class WallClocks {
   private final Clock clock;
   private final Map<Integer, Reading> readings = new HashMap<>();
 
-  public WallClocks(int self, Clock clock) {
+  WallClocks(int self, Clock clock) {
     this.self = self;
     this.clock = clock;
   }
 
   /** Records a peer's wall clock, as read when its message was sent. */
-  public void heard(int node, long wallMillis, long nowNanos) {
+  void heard(int node, long wallMillis, long nowNanos) {
     readings.put(node, new Reading(wallMillis, nowNanos));
   }
 

@@ -27,7 +27,7 @@ public final class ClientCall {
   private final int bytes;
   private final long minIndex;
   private @Nullable ByteString body;
-  private @Nullable InflightLimit backlog;
+  private @Nullable InflightLimit inflight;
   private boolean answered;
 
   public enum Kind {
@@ -38,11 +38,6 @@ public final class ClientCall {
     LEASE_QUERY,
     /** A query answered from the state this replica has. */
     STALE_QUERY
-  }
-
-  public ClientCall(
-      ClientChannel channel, long id, int group, Kind kind, ByteString body, long deadlineNanos) {
-    this(channel, id, group, kind, body, deadlineNanos, 0);
   }
 
   /**
@@ -134,11 +129,11 @@ public final class ClientCall {
    * Counts this request against its replica's limit until it is answered; false when the limit is
    * reached.
    */
-  public boolean enter(InflightLimit replicaBacklog) {
-    if (!replicaBacklog.tryAdd(bytes)) {
+  public boolean enter(InflightLimit limit) {
+    if (!limit.tryAdd(bytes)) {
       return false;
     }
-    backlog = replicaBacklog;
+    inflight = limit;
     return true;
   }
 
@@ -152,8 +147,8 @@ public final class ClientCall {
       return false;
     }
     answered = true;
-    if (backlog != null) {
-      backlog.remove(bytes);
+    if (inflight != null) {
+      inflight.remove(bytes);
     }
     Reply built = reply.setId(id).build();
     if (kind == Kind.COMMAND || built.getResult().isEmpty()) {

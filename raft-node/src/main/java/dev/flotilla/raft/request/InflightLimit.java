@@ -37,8 +37,4 @@ public final class InflightLimit {
   public int requests() {
     return requests.get();
   }
-
-  long bytes() {
-    return bytes.get();
-  }
 }

@@ -9,16 +9,12 @@ import java.util.zip.CRC32C;
 final class ChecksumReader {
   private static final int BUFFER_BYTES = 256 << 10;
 
-  private final DiskFile file;
+  final DiskFile file;
   private final boolean rewriting;
   private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
   private final CRC32C crc = new CRC32C();
   private long position;
   private boolean finished;
-
-  ChecksumReader(DiskFile file) {
-    this(file, false);
-  }
 
   /**
    * @param rewriting whether to write every byte back, so that the next sync covers it
@@ -58,11 +54,5 @@ final class ChecksumReader {
 
   int crc32c() {
     return (int) crc.getValue();
-  }
-
-  void finish() throws IOException {
-    while (!finished) {
-      advance(Long.MAX_VALUE);
-    }
   }
 }

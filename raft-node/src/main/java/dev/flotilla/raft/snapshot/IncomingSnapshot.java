@@ -6,6 +6,7 @@ import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,6 @@ final class IncomingSnapshot implements AutoCloseable {
   private int writing = -1;
   private @Nullable DiskFile writeFile;
   private int checking = -1;
-  private @Nullable DiskFile checkFile;
   private @Nullable ChecksumReader checker;
 
   IncomingSnapshot(Disk disk, String directory, SnapshotManifest manifest) throws IOException {
@@ -68,20 +68,12 @@ final class IncomingSnapshot implements AutoCloseable {
     return directory + "/" + manifest.getFiles(file).getName();
   }
 
-  SnapshotManifest manifest() {
-    return manifest;
-  }
-
   String directory() {
     return directory;
   }
 
   long heldBytes() {
-    long held = 0;
-    for (long size : sizes) {
-      held += size;
-    }
-    return held;
+    return Arrays.stream(sizes).sum();
   }
 
   /** The first missing byte. It moves back when a file turns out to be damaged. */
@@ -139,23 +131,23 @@ final class IncomingSnapshot implements AutoCloseable {
         if (file == writing) {
           closeWriter();
         }
-        checkFile = disk.open(path(file), Disk.OpenMode.READ_WRITE);
-        checker = new ChecksumReader(checkFile, resumed.get(file));
+        checker =
+            new ChecksumReader(disk.open(path(file), Disk.OpenMode.READ_WRITE), resumed.get(file));
         checking = file;
       }
       left -= 1 + checker.advance(left);
-      if (checker.isFinished() && checkFile != null) {
-        judge(checker, checkFile);
+      if (checker.isFinished()) {
+        finishCheck(checker);
       }
     }
   }
 
-  private void judge(ChecksumReader read, DiskFile opened) throws IOException {
+  private void finishCheck(ChecksumReader read) throws IOException {
     int file = checking;
     SnapshotFile expected = manifest.getFiles(file);
     boolean same = read.size() == expected.getSizeBytes() && read.crc32c() == expected.getCrc32C();
     if (same) {
-      opened.sync();
+      read.file.sync();
       verified.set(file);
     } else {
       if (++attempts[file] >= MAX_ATTEMPTS || expected.getSizeBytes() == 0) {
@@ -163,7 +155,7 @@ final class IncomingSnapshot implements AutoCloseable {
         throw new SnapshotDamagedException(
             "file " + expected.getName() + " does not match its checksum");
       }
-      opened.truncate(0);
+      read.file.truncate(0);
       sizes[file] = 0;
     }
     closeChecker();
@@ -184,12 +176,10 @@ final class IncomingSnapshot implements AutoCloseable {
   }
 
   private void closeChecker() throws IOException {
-    DiskFile open = checkFile;
-    checkFile = null;
+    ChecksumReader open = checker;
     checker = null;
-    checking = -1;
     if (open != null) {
-      open.close();
+      open.file.close();
     }
   }
 

@@ -1,19 +1,16 @@
 package dev.flotilla.raft.snapshot;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.SnapshotChunk;
 import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
 import dev.flotilla.proto.raft.v1.SnapshotStatus;
-import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
-import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,9 +25,7 @@ final class IncomingTransfer implements AutoCloseable {
 
   private static final long REPORT_NANOS = 200_000_000L;
 
-  record Context(int self, Disk disk, Transport transport, SnapshotExchange.Options options) {}
-
-  private final Context context;
+  private final TransferContext context;
   private final SnapshotStore store;
   private final SnapshotManifest manifest;
 
@@ -45,11 +40,11 @@ final class IncomingTransfer implements AutoCloseable {
   private boolean done;
 
   private @Nullable SnapshotCheck check;
-  private @Nullable StoredSnapshot checked;
   private @Nullable IncomingSnapshot files;
   private @Nullable StoredSnapshot result;
 
-  IncomingTransfer(Context context, SnapshotStore store, SnapshotManifest manifest, long nowNanos) {
+  IncomingTransfer(
+      TransferContext context, SnapshotStore store, SnapshotManifest manifest, long nowNanos) {
     this.context = context;
     this.store = store;
     this.manifest = manifest;
@@ -97,8 +92,7 @@ final class IncomingTransfer implements AutoCloseable {
       } else if (storedIsIntact) {
         complete(latest.get());
       } else {
-        checked = latest.get();
-        check = new SnapshotCheck(context.disk, latest.get());
+        check = new SnapshotCheck(context.disk(), latest.get());
       }
     } catch (IOException e) {
       abandon(e);
@@ -109,7 +103,7 @@ final class IncomingTransfer implements AutoCloseable {
     IncomingSnapshot opened = store.openIncoming(manifest);
     files = opened;
     long missing = ManifestFile.totalBytes(manifest) - opened.heldBytes();
-    long usable = context.disk.usableBytes();
+    long usable = context.disk().usableBytes();
     if (missing > usable) {
       throw new DiskFullException("%d bytes are missing, %d fit".formatted(missing, usable));
     }
@@ -128,9 +122,7 @@ final class IncomingTransfer implements AutoCloseable {
       return; // repeated or out of order: the report names the next position
     }
     long room = manifest.getFiles(at.file()).getSizeBytes() - at.offset();
-    CRC32C crc = new CRC32C();
-    crc.update(data.asReadOnlyByteBuffer());
-    if (data.size() > room || (int) crc.getValue() != chunk.getCrc32C()) {
+    if (data.size() > room || DiskFiles.crc32c(data.asReadOnlyByteBuffer()) != chunk.getCrc32C()) {
       return; // corrupted in transit
     }
     try {
@@ -151,7 +143,7 @@ final class IncomingTransfer implements AutoCloseable {
       return 0;
     }
     boolean busy = check != null || (files != null && files.hasUnverified());
-    if (!busy && nowNanos - lastHeardNanos >= 2 * context.options.stallNanos()) {
+    if (!busy && nowNanos - lastHeardNanos >= 2 * context.options().stallNanos()) {
       log.info("group {}: snapshot from node {}: nothing comes any more", store.group(), from);
       done = true;
       return 0;
@@ -167,20 +159,19 @@ final class IncomingTransfer implements AutoCloseable {
     }
     return reportDue
         ? OutgoingTransfer.STREAM_FULL_NANOS
-        : Math.max(0, lastHeardNanos + 2 * context.options.stallNanos() - nowNanos);
+        : Math.max(0, lastHeardNanos + 2 * context.options().stallNanos() - nowNanos);
   }
 
   private void work() throws IOException {
     SnapshotCheck checking = check;
-    StoredSnapshot stored = checked;
-    if (checking != null && stored != null) {
+    if (checking != null) {
       switch (checking.advance(SnapshotExchange.BUDGET_BYTES)) {
         case UNFINISHED -> {}
-        case INTACT -> complete(stored);
+        case INTACT -> complete(checking.snapshot);
         case DAMAGED -> {
           checking.close();
           check = null;
-          store.discard(stored);
+          store.discard(checking.snapshot);
           receive();
         }
       }
@@ -204,30 +195,17 @@ final class IncomingTransfer implements AutoCloseable {
   private void report(long nowNanos) {
     IncomingSnapshot open = files;
     Position next = open == null ? Position.end(manifest) : open.next();
-    SnapshotProgress progress =
+    SnapshotProgress.Builder progress =
         SnapshotProgress.newBuilder()
-            .setTransfer(transfer)
             .setStatus(SnapshotStatus.SNAPSHOT_STATUS_CONTINUE)
             .setNextFile(next.file())
             .setNextOffset(next.offset())
-            .setIndex(manifest.getIndex())
-            .setSequence(++sequence)
-            .build();
-    if (context.transport.sendBulk(from, envelope(progress))) {
+            .setIndex(manifest.getIndex());
+    if (send(progress)) {
       reportDue = false;
       lastReported = next;
       lastReportNanos = nowNanos;
     }
-  }
-
-  private BulkMessage envelope(SnapshotProgress progress) {
-    return BulkMessage.newBuilder()
-        .setGroup(store.group())
-        .setFrom(context.self)
-        .setTo(from)
-        .setTerm(term)
-        .setProgress(progress)
-        .build();
   }
 
   private void complete(StoredSnapshot snapshot) {
@@ -240,20 +218,16 @@ final class IncomingTransfer implements AutoCloseable {
    * again.
    */
   void reportComplete(StoredSnapshot snapshot) {
-    tellEnd(SnapshotStatus.SNAPSHOT_STATUS_COMPLETE, "", snapshot.base().index());
+    reportEnd(SnapshotStatus.SNAPSHOT_STATUS_COMPLETE, "", snapshot.base().index());
   }
 
-  private void tellEnd(SnapshotStatus status, String reason, long index) {
-    context.transport.sendBulk(
-        from,
-        envelope(
-            SnapshotProgress.newBuilder()
-                .setTransfer(transfer)
-                .setStatus(status)
-                .setReason(reason)
-                .setIndex(index)
-                .setSequence(++sequence)
-                .build()));
+  private void reportEnd(SnapshotStatus status, String reason, long index) {
+    send(SnapshotProgress.newBuilder().setStatus(status).setReason(reason).setIndex(index));
+  }
+
+  private boolean send(SnapshotProgress.Builder progress) {
+    return context.report(
+        store.group(), from, term, progress.setTransfer(transfer).setSequence(++sequence));
   }
 
   /**
@@ -277,7 +251,7 @@ final class IncomingTransfer implements AutoCloseable {
         from,
         failure.getMessage());
     done = true;
-    tellEnd(
+    reportEnd(
         damaged ? SnapshotStatus.SNAPSHOT_STATUS_DAMAGED : SnapshotStatus.SNAPSHOT_STATUS_REFUSED,
         String.valueOf(failure.getMessage()),
         manifest.getIndex());
@@ -285,7 +259,7 @@ final class IncomingTransfer implements AutoCloseable {
     close();
     if (open != null) {
       try {
-        context.disk.deleteRecursively(open.directory());
+        context.disk().deleteRecursively(open.directory());
       } catch (IOException e) {
         log.warn("group {}: {} not deleted", store.group(), open.directory(), e);
       }

@@ -6,12 +6,12 @@ import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.raft.core.MembershipCodec;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.zip.CRC32C;
 
 /**
  * The file MANIFEST of a snapshot's folder: magic, length, CRC32C, then the {@link
@@ -43,15 +43,10 @@ final class ManifestFile {
         ByteBuffer.allocate(HEADER_BYTES + body.length)
             .putInt(MAGIC)
             .putInt(body.length)
-            .putInt(crc(body))
+            .putInt(DiskFiles.crc32c(ByteBuffer.wrap(body)))
             .put(body)
             .flip();
-    String path = directory + "/" + NAME;
-    disk.delete(path);
-    try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
-      file.write(0, bytes);
-      file.sync();
-    }
+    DiskFiles.write(disk, directory + "/" + NAME, bytes);
   }
 
   /**
@@ -79,7 +74,7 @@ final class ManifestFile {
       ByteBuffer content = ByteBuffer.allocate(length);
       file.read(HEADER_BYTES, content);
       body = content.array();
-      if (content.hasRemaining() || crc(body) != checksum) {
+      if (content.hasRemaining() || DiskFiles.crc32c(ByteBuffer.wrap(body)) != checksum) {
         throw new SnapshotDamagedException(path + " does not match its checksum");
       }
     }
@@ -94,12 +89,6 @@ final class ManifestFile {
       throw new SnapshotDamagedException(path + ": " + objection.get());
     }
     return manifest;
-  }
-
-  private static int crc(byte[] bytes) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes);
-    return (int) crc.getValue();
   }
 
   /**
@@ -157,10 +146,6 @@ final class ManifestFile {
   }
 
   static long totalBytes(SnapshotManifest manifest) {
-    long total = 0;
-    for (SnapshotFile file : manifest.getFilesList()) {
-      total += file.getSizeBytes();
-    }
-    return total;
+    return manifest.getFilesList().stream().mapToLong(SnapshotFile::getSizeBytes).sum();
   }
 }

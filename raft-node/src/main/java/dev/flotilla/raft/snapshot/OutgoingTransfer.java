@@ -10,14 +10,13 @@ import dev.flotilla.proto.raft.v1.SnapshotOffer;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
-import dev.flotilla.raft.env.Transport;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.function.LongSupplier;
-import java.util.zip.CRC32C;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,19 +31,11 @@ final class OutgoingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutgoingTransfer.class);
 
   private static final long FIRST_RETRY_NANOS = 250_000_000L;
-  private static final long LONGEST_RETRY_NANOS = 2_000_000_000L;
+  private static final long MAX_RETRY_NANOS = 2_000_000_000L;
   private static final long AFTER_DISCONNECT_NANOS = 20_000_000L;
 
   /** Retry interval while the stream's buffer is full. */
   static final long STREAM_FULL_NANOS = 5_000_000L;
-
-  record Context(
-      int self,
-      Disk disk,
-      Transport transport,
-      TokenBucket bucket,
-      SnapshotExchange.Options options,
-      LongSupplier transferNumbers) {}
 
   private enum State {
     OFFERING,
@@ -54,7 +45,7 @@ final class OutgoingTransfer implements AutoCloseable {
     DONE
   }
 
-  private final Context context;
+  private final TransferContext context;
   private final int group;
   private final int peer;
   private final long term;
@@ -86,9 +77,8 @@ final class OutgoingTransfer implements AutoCloseable {
   private @Nullable SnapshotCheck check;
 
   OutgoingTransfer(
-      Context context,
+      TransferContext context,
       SnapshotStore store,
-      SnapshotStore.Hold hold,
       int peer,
       long term,
       StoredSnapshot snapshot,
@@ -99,7 +89,7 @@ final class OutgoingTransfer implements AutoCloseable {
     this.term = term;
     this.snapshot = snapshot;
     this.store = store;
-    this.hold = hold;
+    this.hold = store.hold(snapshot);
     this.manifest = snapshot.manifest();
     this.reachedIndex = snapshot.base().index();
     this.retryAtNanos = nowNanos;
@@ -202,7 +192,7 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private long transfer(long nowNanos) throws IOException {
-    long stallAt = lastAdvanceNanos + context.options.stallNanos();
+    long stallAt = lastAdvanceNanos + context.options().stallNanos();
     if (nowNanos - stallAt >= 0) {
       fail("no progress");
       return 0;
@@ -211,7 +201,7 @@ final class OutgoingTransfer implements AutoCloseable {
     // from timing out.
     boolean awaiting =
         state == State.OFFERING || !inFlight.isEmpty() || next.equals(Position.end(manifest));
-    long offerAt = awaiting ? retryAtNanos : lastSentNanos + context.options.stallNanos() / 2;
+    long offerAt = awaiting ? retryAtNanos : lastSentNanos + context.options().stallNanos() / 2;
     if (nowNanos - offerAt >= 0) {
       offer(nowNanos);
       offerAt = retryAtNanos;
@@ -221,31 +211,29 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private void offer(long nowNanos) {
-    transfer = context.transferNumbers.getAsLong();
+    transfer = context.transferNumbers().getAsLong();
     lastSequence = 0;
     state = State.OFFERING;
     inFlight.clear();
     next = acked;
-    context.transport.sendBulk(
-        peer,
-        envelope()
-            .setOffer(SnapshotOffer.newBuilder().setTransfer(transfer).setManifest(manifest))
-            .build());
+    SnapshotOffer.Builder offer =
+        SnapshotOffer.newBuilder().setTransfer(transfer).setManifest(manifest);
+    context.transport().sendBulk(peer, envelope().setOffer(offer).build());
     lastSentNanos = nowNanos;
     retryAtNanos = nowNanos + retryNanos;
     // Several attempts must fit into the stall timeout.
-    long longest = Math.min(LONGEST_RETRY_NANOS, context.options.stallNanos() / 8);
+    long longest = Math.min(MAX_RETRY_NANOS, context.options().stallNanos() / 8);
     retryNanos = Math.max(FIRST_RETRY_NANOS, Math.min(longest, retryNanos * 2));
   }
 
   private BulkMessage.Builder envelope() {
-    return BulkMessage.newBuilder().setGroup(group).setFrom(context.self).setTo(peer).setTerm(term);
+    return context.envelope(group, peer, term);
   }
 
   private long sendChunks(long nowNanos) throws IOException {
-    while (inFlight.size() < context.options.windowChunks()
+    while (inFlight.size() < context.options().windowChunks()
         && !next.equals(Position.end(manifest))) {
-      long wait = context.bucket.waitNanos(nowNanos);
+      long wait = context.bucket().waitNanos(nowNanos);
       if (wait > 0) {
         if (inFlight.isEmpty()) {
           // The rate limit causes this pause, so it does not count as a stall.
@@ -257,11 +245,11 @@ final class OutgoingTransfer implements AutoCloseable {
         retryAtNanos = nowNanos + retryNanos;
       }
       ByteString data = readChunk();
-      if (!context.transport.sendBulk(peer, chunk(data))) {
+      if (!context.transport().sendBulk(peer, chunk(data))) {
         return STREAM_FULL_NANOS;
       }
       lastSentNanos = nowNanos;
-      context.bucket.take(data.size());
+      context.bucket().take(data.size());
       inFlight.addLast(next);
       next = new Position(next.file(), next.offset() + data.size()).skipComplete(manifest);
     }
@@ -269,8 +257,6 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private BulkMessage chunk(ByteString data) {
-    CRC32C crc = new CRC32C();
-    crc.update(data.asReadOnlyByteBuffer());
     return envelope()
         .setChunk(
             SnapshotChunk.newBuilder()
@@ -278,7 +264,7 @@ final class OutgoingTransfer implements AutoCloseable {
                 .setFile(next.file())
                 .setOffset(next.offset())
                 .setData(data)
-                .setCrc32C((int) crc.getValue()))
+                .setCrc32C(DiskFiles.crc32c(data.asReadOnlyByteBuffer())))
         .build();
   }
 
@@ -287,11 +273,11 @@ final class OutgoingTransfer implements AutoCloseable {
     DiskFile open = openFile;
     if (open == null || openIndex != next.file()) {
       closeFile();
-      open = context.disk.open(snapshot.directory() + "/" + file.getName(), Disk.OpenMode.READ);
+      open = context.disk().open(snapshot.directory() + "/" + file.getName(), Disk.OpenMode.READ);
       openFile = open;
       openIndex = next.file();
     }
-    int size = (int) Math.min(context.options.chunkBytes(), file.getSizeBytes() - next.offset());
+    int size = (int) Math.min(context.options().chunkBytes(), file.getSizeBytes() - next.offset());
     ByteBuffer buffer = ByteBuffer.allocate(size);
     if (open.read(next.offset(), buffer) < size) {
       throw new IOException(file.getName() + " is shorter than its manifest says");
@@ -301,11 +287,7 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private long checkOwn() throws IOException {
-    SnapshotCheck checking = check;
-    if (checking == null) {
-      throw new IllegalStateException("group " + group + ": checking nothing");
-    }
-    return switch (checking.advance(SnapshotExchange.BUDGET_BYTES)) {
+    return switch (Objects.requireNonNull(check).advance(SnapshotExchange.BUDGET_BYTES)) {
       case UNFINISHED -> 0;
       case INTACT -> {
         fail(failure + ", but it is intact here");
@@ -322,7 +304,7 @@ final class OutgoingTransfer implements AutoCloseable {
 
   private void check(String reason) {
     failure = reason;
-    check = new SnapshotCheck(context.disk, snapshot);
+    check = new SnapshotCheck(context.disk(), snapshot);
     state = State.CHECKING;
   }
 

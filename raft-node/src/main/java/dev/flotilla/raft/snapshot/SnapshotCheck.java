@@ -2,7 +2,6 @@ package dev.flotilla.raft.snapshot;
 
 import dev.flotilla.proto.raft.v1.SnapshotFile;
 import dev.flotilla.raft.env.Disk;
-import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +16,8 @@ final class SnapshotCheck implements AutoCloseable {
   }
 
   private final Disk disk;
-  private final StoredSnapshot snapshot;
+  final StoredSnapshot snapshot;
   private int file;
-  private @Nullable DiskFile open;
   private @Nullable ChecksumReader reader;
 
   SnapshotCheck(Disk disk, StoredSnapshot snapshot) {
@@ -44,9 +42,7 @@ final class SnapshotCheck implements AutoCloseable {
         if (!disk.exists(path)) {
           return Verdict.DAMAGED;
         }
-        DiskFile opened = disk.open(path, Disk.OpenMode.READ);
-        open = opened;
-        reader = new ChecksumReader(opened);
+        reader = new ChecksumReader(disk.open(path, Disk.OpenMode.READ), false);
       }
       // Each file costs at least one byte, so that many empty files are not checked in one step.
       left -= 1 + reader.advance(left);
@@ -65,11 +61,10 @@ final class SnapshotCheck implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    DiskFile opened = open;
-    open = null;
+    ChecksumReader opened = reader;
     reader = null;
     if (opened != null) {
-      opened.close();
+      opened.file.close();
     }
   }
 }

@@ -88,10 +88,8 @@ public final class SnapshotExchange {
 
   private final int self;
   private final Clock clock;
-  private final Transport transport;
   private final Listener listener;
-  private final OutgoingTransfer.Context outgoingContext;
-  private final IncomingTransfer.Context incomingContext;
+  private final TransferContext context;
   private final Map<Integer, SnapshotStore> stores = new ConcurrentHashMap<>();
 
   /** By group: the leader that this node's replica follows; 0 = none. */
@@ -118,20 +116,25 @@ public final class SnapshotExchange {
       int self, Disk disk, Clock clock, Transport transport, Options options, Listener listener) {
     this.self = self;
     this.clock = clock;
-    this.transport = transport;
     this.listener = listener;
     long burst = Math.max(options.chunkBytes, options.bytesPerSecond / 8);
     TokenBucket bucket = new TokenBucket(options.bytesPerSecond, burst, clock.nanoTime());
     // Transfer numbers must not repeat after a restart, because old messages may still arrive.
     AtomicLong lastTransfer = new AtomicLong(clock.wallMillis() << 16);
-    this.outgoingContext =
-        new OutgoingTransfer.Context(
-            self, disk, transport, bucket, options, lastTransfer::incrementAndGet);
-    this.incomingContext = new IncomingTransfer.Context(self, disk, transport, options);
+    this.context =
+        new TransferContext(self, disk, transport, bucket, options, lastTransfer::incrementAndGet);
   }
 
   public void register(int group, SnapshotStore store) {
     stores.put(group, store);
+  }
+
+  public SnapshotStore store(int group) {
+    SnapshotStore store = stores.get(group);
+    if (store == null) {
+      throw new IllegalArgumentException("group " + group + " is not registered");
+    }
+    return store;
   }
 
   /**
@@ -149,13 +152,8 @@ public final class SnapshotExchange {
    * snapshot is not pruned before the transfer ends. Thread-safe.
    */
   public void send(int group, int peer, long term, SnapshotStore.StoredSnapshot snapshot) {
-    SnapshotStore store = stores.get(group);
-    if (store == null) {
-      throw new IllegalArgumentException("group " + group + " is not registered");
-    }
     OutgoingTransfer transfer =
-        new OutgoingTransfer(
-            outgoingContext, store, store.hold(snapshot), peer, term, snapshot, clock.nanoTime());
+        new OutgoingTransfer(context, store(group), peer, term, snapshot, clock.nanoTime());
     OutgoingTransfer replaced;
     synchronized (inbox) {
       replaced = wanted.put(new Route(group, peer), transfer);
@@ -203,7 +201,7 @@ public final class SnapshotExchange {
    */
   public long pass() {
     long now = clock.nanoTime();
-    takeOrders(now);
+    takeRequests(now);
     for (Arrived arrived = poll(); arrived != null; arrived = poll()) {
       handle(arrived.from, arrived.message, now);
     }
@@ -219,7 +217,7 @@ public final class SnapshotExchange {
     return wait;
   }
 
-  private void takeOrders(long now) {
+  private void takeRequests(long now) {
     Set<Integer> lostPeers;
     TreeMap<Route, OutgoingTransfer> begun;
     synchronized (inbox) {
@@ -237,10 +235,7 @@ public final class SnapshotExchange {
   }
 
   private void begin(Route route, OutgoingTransfer transfer) {
-    if (!stores.containsKey(route.group)) {
-      transfer.close();
-      return;
-    }
+
     OutgoingTransfer replaced = outgoing.put(route, transfer);
     if (replaced != null) {
       replaced.close();
@@ -321,7 +316,7 @@ public final class SnapshotExchange {
         ManifestFile.totalBytes(manifest),
         from,
         message.getTerm());
-    IncomingTransfer begun = new IncomingTransfer(incomingContext, store, manifest, now);
+    IncomingTransfer begun = new IncomingTransfer(context, store, manifest, now);
     incoming.put(group, begun);
     begun.offered(from, message.getTerm(), offer.getTransfer(), now);
     begun.begin(isKnownIntact(store));
@@ -335,20 +330,15 @@ public final class SnapshotExchange {
 
   private void refuse(int to, BulkMessage offer, String reason) {
     log.warn("group {}: snapshot of node {} refused: {}", offer.getGroup(), to, reason);
-    transport.sendBulk(
+    context.report(
+        offer.getGroup(),
         to,
-        BulkMessage.newBuilder()
-            .setGroup(offer.getGroup())
-            .setFrom(self)
-            .setTo(to)
-            .setTerm(offer.getTerm())
-            .setProgress(
-                SnapshotProgress.newBuilder()
-                    .setTransfer(offer.getOffer().getTransfer())
-                    .setStatus(SnapshotStatus.SNAPSHOT_STATUS_REFUSED)
-                    .setReason(reason)
-                    .setSequence(1))
-            .build());
+        offer.getTerm(),
+        SnapshotProgress.newBuilder()
+            .setTransfer(offer.getOffer().getTransfer())
+            .setStatus(SnapshotStatus.SNAPSHOT_STATUS_REFUSED)
+            .setReason(reason)
+            .setSequence(1));
   }
 
   /**

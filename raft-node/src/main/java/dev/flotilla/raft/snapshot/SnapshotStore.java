@@ -9,11 +9,11 @@ import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +32,11 @@ public final class SnapshotStore {
   private static final String INCOMING = "incoming-";
   private static final String DELETED = "deleted-";
   private static final Pattern COMPLETE = Pattern.compile("(\\d{1,19})-(\\d{1,19})");
+
+  private static final Comparator<StoredSnapshot> BY_POSITION =
+      Comparator.comparing(
+          StoredSnapshot::base,
+          Comparator.comparingLong(SnapshotMeta::index).thenComparingLong(SnapshotMeta::term));
 
   /** A complete snapshot. {@code directory} is a path on the disk. */
   public record StoredSnapshot(SnapshotManifest manifest, SnapshotMeta base, String directory) {}
@@ -78,7 +83,7 @@ public final class SnapshotStore {
     for (String name : disk.list(directory)) {
       recover(name);
     }
-    snapshots.sort(SnapshotStore::byIndex);
+    snapshots.sort(BY_POSITION);
     sweepIncoming();
     disk.syncDirectory(directory);
   }
@@ -100,8 +105,7 @@ public final class SnapshotStore {
   private StoredSnapshot load(String name) throws IOException {
     String path = directory + "/" + name;
     SnapshotManifest manifest = ManifestFile.read(disk, path, group);
-    Matcher parts = COMPLETE.matcher(name);
-    if (!parts.matches() || !name.equals(nameOf(manifest))) {
+    if (!name.equals(nameOf(manifest))) {
       throw new SnapshotDamagedException(path + " holds the snapshot " + nameOf(manifest));
     }
     for (SnapshotFile file : manifest.getFilesList()) {
@@ -148,11 +152,6 @@ public final class SnapshotStore {
         disk.deleteRecursively(directory + "/" + name);
       }
     }
-  }
-
-  private static int byIndex(StoredSnapshot a, StoredSnapshot b) {
-    int byIndex = Long.compare(a.base().index(), b.base().index());
-    return byIndex != 0 ? byIndex : Long.compare(a.base().term(), b.base().term());
   }
 
   private static String nameOf(SnapshotManifest manifest) {
@@ -220,8 +219,8 @@ public final class SnapshotStore {
   private SnapshotFile checksum(String staging, String name) throws IOException {
     try (DiskFile file = disk.open(staging + "/" + name, Disk.OpenMode.READ)) {
       file.sync();
-      ChecksumReader reader = new ChecksumReader(file);
-      reader.finish();
+      ChecksumReader reader = new ChecksumReader(file, false);
+      reader.advance(Long.MAX_VALUE);
       return SnapshotFile.newBuilder()
           .setName(name)
           .setSizeBytes(reader.size())
@@ -245,7 +244,7 @@ public final class SnapshotStore {
     disk.syncDirectory(directory);
     synchronized (this) {
       snapshots.add(snapshot);
-      snapshots.sort(SnapshotStore::byIndex);
+      snapshots.sort(BY_POSITION);
     }
     log.info(
         "group {}: snapshot at index {} of term {} stored, {} bytes in {} files",
@@ -280,12 +279,7 @@ public final class SnapshotStore {
    * Deletes damaged snapshots and all but the newest {@code keep}. The newest and those held stay.
    */
   public void prune(int keep) throws IOException {
-    List<StoredSnapshot> candidates;
-    synchronized (this) {
-      int most = snapshots.size() - Math.max(1, keep);
-      candidates = List.copyOf(snapshots.subList(0, Math.max(0, most)));
-    }
-    retireUnheld(candidates);
+    retireUnheld(Math.max(1, keep), Long.MAX_VALUE);
     if (latest().isPresent()) {
       pruneDamaged();
     }
@@ -296,25 +290,19 @@ public final class SnapshotStore {
    * stay.
    */
   public void pruneBefore(long index) throws IOException {
-    List<StoredSnapshot> candidates;
-    synchronized (this) {
-      candidates =
-          snapshots.stream()
-              .limit(Math.max(0, snapshots.size() - 1))
-              .filter(snapshot -> snapshot.base().index() < index)
-              .toList();
-    }
-    retireUnheld(candidates);
+    retireUnheld(1, index);
   }
 
-  private void retireUnheld(List<StoredSnapshot> candidates) throws IOException {
-    List<StoredSnapshot> gone = new ArrayList<>();
+  private void retireUnheld(int keep, long beforeIndex) throws IOException {
+    List<StoredSnapshot> gone;
     synchronized (this) {
-      for (StoredSnapshot snapshot : candidates) {
-        if (!holds.containsKey(snapshot.directory()) && snapshots.remove(snapshot)) {
-          gone.add(snapshot);
-        }
-      }
+      gone =
+          snapshots.stream()
+              .limit(Math.max(0, snapshots.size() - keep))
+              .filter(
+                  old -> old.base().index() < beforeIndex && !holds.containsKey(old.directory()))
+              .toList();
+      snapshots.removeAll(gone);
     }
     for (StoredSnapshot snapshot : gone) {
       retire(snapshot.directory());
@@ -357,11 +345,7 @@ public final class SnapshotStore {
   /** Checks every file's size and checksum against the manifest. */
   public boolean verify(StoredSnapshot snapshot) throws IOException {
     try (SnapshotCheck check = new SnapshotCheck(disk, snapshot)) {
-      SnapshotCheck.Verdict verdict = SnapshotCheck.Verdict.UNFINISHED;
-      while (verdict == SnapshotCheck.Verdict.UNFINISHED) {
-        verdict = check.advance(Long.MAX_VALUE);
-      }
-      return verdict == SnapshotCheck.Verdict.INTACT;
+      return check.advance(Long.MAX_VALUE) == SnapshotCheck.Verdict.INTACT;
     }
   }
 

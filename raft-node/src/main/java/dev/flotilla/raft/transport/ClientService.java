@@ -11,12 +11,12 @@ import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.Outcome;
-import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.raft.request.ReplyOutbox;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.Attributes;
 import io.grpc.Status;
@@ -150,11 +150,9 @@ final class ClientService extends ClientGrpc.ClientImplBase {
           rest.addRequests(request);
         } else {
           stream.reply(
-              Reply.newBuilder()
+              ReplyOutbox.refusal(
+                      Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_MALFORMED, objection)
                   .setId(request.getId())
-                  .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
-                  .setError(ErrorCode.ERROR_CODE_MALFORMED)
-                  .setMessage(objection)
                   .build());
         }
       }

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.raft.v1.BulkMessage;
@@ -41,7 +42,7 @@ public final class GrpcTransport implements Transport {
   private static final long CLOSE_NANOS = 300_000_000L;
 
   // Leaves room for the envelope of a batch that holds one message.
-  private static final int LARGEST_MESSAGE_BYTES = Network.MAX_SERVER_INBOUND_BYTES - (64 << 10);
+  private static final int MAX_MESSAGE_BYTES = Network.MAX_SERVER_INBOUND_BYTES - (64 << 10);
 
   /** Limits the connections from nodes that this node does not dial. */
   static final int MAX_UNKNOWN_PEERS = 64;
@@ -146,7 +147,7 @@ public final class GrpcTransport implements Transport {
     PeerLink.Shared running = shared;
     if (running != null) {
       now.forEach((node, address) -> peer(node, running).dial(address));
-      gone.forEach(this::partLater);
+      gone.forEach(this::disconnectLater);
     }
   }
 
@@ -165,15 +166,17 @@ public final class GrpcTransport implements Transport {
     return peers.computeIfAbsent(node, id -> new Peer(id, running, options, network, random));
   }
 
-  private void partLater(int node) {
+  private void disconnectLater(int node) {
     try {
-      network.nextLoop().schedule(() -> part(node), options.partingNanos, TimeUnit.NANOSECONDS);
+      network
+          .nextLoop()
+          .schedule(() -> disconnect(node), options.partingNanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException networkClosed) {
       log.debug("node {}: the network is closed", handshake.self());
     }
   }
 
-  private synchronized void part(int node) {
+  private synchronized void disconnect(int node) {
     Peer peer = peers.get(node);
     if (peer != null && !wanted.containsKey(node)) {
       log.info("node {}: no group is shared with node {} any more", handshake.self(), node);
@@ -196,7 +199,7 @@ public final class GrpcTransport implements Transport {
   }
 
   /** Registers a stream that a peer opened, after its greeting; null when it is refused. */
-  synchronized <M> PeerLink<M>.@Nullable Incoming accept(
+  synchronized <M extends MessageLite> PeerLink<M>.@Nullable Incoming accept(
       int node, Function<Peer, PeerLink<M>> type, EventLoop loop) {
     PeerLink.Shared running = shared;
     if (running == null
@@ -234,7 +237,7 @@ public final class GrpcTransport implements Transport {
     long bytes = 0;
     for (RaftMessage message : batch.getMessagesList()) {
       int size = message.getSerializedSize();
-      if (size > LARGEST_MESSAGE_BYTES) {
+      if (size > MAX_MESSAGE_BYTES) {
         stats.dropped(1);
         log.warn(
             "node {}: group {}: a message of {} bytes to node {} is too large to send, term {}",
@@ -262,7 +265,7 @@ public final class GrpcTransport implements Transport {
   public boolean sendBulk(int toNode, BulkMessage message) {
     Peer peer = peers.get(toNode);
     PeerLink<BulkMessage> link = peer == null ? null : peer.bulk();
-    if (link == null || message.getSerializedSize() > LARGEST_MESSAGE_BYTES) {
+    if (link == null || message.getSerializedSize() > MAX_MESSAGE_BYTES) {
       stats.dropped(1);
       return false;
     }

@@ -102,9 +102,13 @@ final class MethodAccess implements ServerInterceptor {
    */
   static boolean mayConfigure(Attributes call, String cluster) {
     return call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
-        || identities(call).stream()
-            .anyMatch(identity ->
-                identity.cluster().equals(cluster) && CONFIGURE.contains(identity.role()));
+        || hasRole(identities(call), cluster, CONFIGURE);
+  }
+
+  private static boolean hasRole(
+      List<CertificateIdentity> caller, String cluster, Set<Role> roles) {
+    return caller.stream()
+        .anyMatch(each -> each.cluster().equals(cluster) && roles.contains(each.role()));
   }
 
   @Override
@@ -135,9 +139,7 @@ final class MethodAccess implements ServerInterceptor {
 
   private Optional<String> objectionTo(String method, List<CertificateIdentity> caller) {
     Set<Role> roles = ROLES.getOrDefault(method, Set.of());
-    if (caller.stream()
-        .anyMatch(
-            identity -> identity.cluster().equals(cluster) && roles.contains(identity.role()))) {
+    if (hasRole(caller, cluster, roles)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -7,8 +7,6 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.env.Transport.Receiver;
 import java.util.List;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,8 +24,10 @@ final class Peer {
   private final RandomGenerator random;
   private final PeerLink<MessageBatch> messages;
   private final PeerLink<BulkMessage> bulk;
-  private volatile @Nullable PeerDialer<MessageBatch> messageDialer;
-  private volatile @Nullable PeerDialer<BulkMessage> bulkDialer;
+  private final Receiver receiver;
+
+  /** One for each link, or none. */
+  private volatile List<PeerDialer<?>> dialers = List.of();
 
   Peer(
       int node,
@@ -40,16 +40,23 @@ final class Peer {
     this.node = node;
     this.network = network;
     this.random = random;
+    this.receiver = shared.receiver();
     this.messages =
         new PeerLink<>(
             node,
             new StreamType.Messages(),
             options.messageBufferBytes(),
             shared,
-            new Announcer(shared.receiver()));
+            this::messagesUp,
+            this::messagesDown);
     this.bulk =
         new PeerLink<>(
-            node, new StreamType.Bulk(), options.bulkBufferBytes(), shared, new Silent());
+            node,
+            new StreamType.Bulk(),
+            options.bulkBufferBytes(),
+            shared,
+            () -> {},
+            this::bulkDown);
   }
 
   PeerLink<MessageBatch> messages() {
@@ -62,101 +69,56 @@ final class Peer {
 
   /** Starts dialing, or changes the address. */
   void dial(NodeAddress address) {
-    PeerDialer<MessageBatch> first = messageDialer;
-    PeerDialer<BulkMessage> second = bulkDialer;
-    if (first != null && second != null) {
-      first.readdress(address);
-      second.readdress(address);
+    if (isDialing()) {
+      dialers.forEach(dialer -> dialer.readdress(address));
       return;
     }
-    boolean inTurn = self < node;
-    PeerDialer<MessageBatch> dialMessages =
-        new PeerDialer<>(messages, inTurn, address, network, cluster, random);
-    PeerDialer<BulkMessage> dialBulk =
-        new PeerDialer<>(bulk, inTurn, address, network, cluster, random);
-    messageDialer = dialMessages;
-    bulkDialer = dialBulk;
-    dialMessages.start();
-    dialBulk.start();
+    boolean dialsFirst = self < node;
+    dialers =
+        List.of(
+            new PeerDialer<MessageBatch>(messages, dialsFirst, address, network, cluster, random),
+            new PeerDialer<BulkMessage>(bulk, dialsFirst, address, network, cluster, random));
+    dialers.forEach(PeerDialer::start);
   }
 
   /** Ends the streams that this node dialed. Those that the peer dialed stay. */
   void stopDialing() {
-    PeerDialer<MessageBatch> first = messageDialer;
-    PeerDialer<BulkMessage> second = bulkDialer;
-    messageDialer = null;
-    bulkDialer = null;
+    List<PeerDialer<?>> stopped = dialers;
+    dialers = List.of();
     messages.endDialed();
     bulk.endDialed();
-    if (first != null && second != null) {
-      first.close();
-      second.close();
-    }
+    stopped.forEach(PeerDialer::close);
   }
 
   boolean isDialing() {
-    return messageDialer != null;
+    return !dialers.isEmpty();
   }
 
   /** Whether there is no stream to the peer and no dialer. */
   boolean isUnused() {
-    return messageDialer == null && messages.isUnused() && bulk.isUnused();
+    return !isDialing() && messages.isUnused() && bulk.isUnused();
   }
 
   /** Closes all streams; returns the dialers whose connections are still closing. */
   List<PeerDialer<?>> close() {
     messages.close();
     bulk.close();
-    List<PeerDialer<?>> closing =
-        Stream.<@Nullable PeerDialer<?>>of(messageDialer, bulkDialer)
-            .<PeerDialer<?>>mapMulti((dialer, all) -> {
-              if (dialer != null) {
-                all.accept(dialer);
-              }
-            })
-            .toList();
-    closing.forEach(PeerDialer::close);
-    return closing;
+    dialers.forEach(PeerDialer::close);
+    return dialers;
   }
 
-  /** Reports the connections for Raft messages to the receiver. */
-  private final class Announcer implements PeerLink.Events {
-    private final Receiver receiver;
-
-    Announcer(Receiver receiver) {
-      this.receiver = receiver;
-    }
-
-    @Override
-    public void up(int peer) {
-      log.debug("node {}: connected to node {}", self, peer);
-      receiver.onPeerConnected(peer);
-    }
-
-    @Override
-    public void down(int peer) {
-      receiver.onPeerDisconnected(peer);
-      notice(messageDialer);
-    }
+  private void messagesUp() {
+    log.debug("node {}: connected to node {}", self, node);
+    receiver.onPeerConnected(node);
   }
 
-  /**
-   * The receiver needs no reports about the snapshot stream, because transfers resume by
-   * themselves.
-   */
-  private final class Silent implements PeerLink.Events {
-    @Override
-    public void up(int peer) {}
-
-    @Override
-    public void down(int peer) {
-      notice(bulkDialer);
-    }
+  private void messagesDown() {
+    receiver.onPeerDisconnected(node);
+    dialers.forEach(dialer -> dialer.linkDown(messages));
   }
 
-  private static void notice(@Nullable PeerDialer<?> dialer) {
-    if (dialer != null) {
-      dialer.linkDown();
-    }
+  /** The receiver is not notified, because snapshot transfers resume by themselves. */
+  private void bulkDown() {
+    dialers.forEach(dialer -> dialer.linkDown(bulk));
   }
 }

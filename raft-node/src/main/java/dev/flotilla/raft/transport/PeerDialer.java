@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.net.Backoff;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -22,20 +23,20 @@ import org.jspecify.annotations.Nullable;
  * later and less often. It must dial too: a joining node knows no member until one has contacted
  * it.
  */
-final class PeerDialer<M> {
+final class PeerDialer<M extends MessageLite> {
   private static final long FIRST_PAUSE_NANOS = 15_000_000L;
-  private static final long LONGEST_PAUSE_NANOS = 150_000_000L;
+  private static final long MAX_PAUSE_NANOS = 150_000_000L;
 
   // A refused peer is likely to be refused again, so the next attempt waits longer.
   private static final long REFUSED_PAUSE_NANOS = 1_000_000_000L;
 
   /** Time for the node with the lower id to connect first. */
-  private static final long COURTESY_NANOS = 300_000_000L;
+  private static final long YIELD_NANOS = 300_000_000L;
 
-  private static final long LONGEST_COURTESY_NANOS = 1_000_000_000L;
+  private static final long MAX_YIELD_NANOS = 1_000_000_000L;
 
   private final PeerLink<M> link;
-  private final boolean inTurn;
+  private final boolean dialsFirst;
   private final Network network;
   private final ServerIdentity server;
   private final EventLoop loop;
@@ -49,42 +50,44 @@ final class PeerDialer<M> {
 
   PeerDialer(
       PeerLink<M> link,
-      boolean inTurn,
+      boolean dialsFirst,
       NodeAddress address,
       Network network,
       String cluster,
       RandomGenerator random) {
     this.link = link;
     this.server = new ServerIdentity(cluster, link.peer());
-    this.inTurn = inTurn;
+    this.dialsFirst = dialsFirst;
     this.address = address;
     this.network = network;
     this.loop = network.nextLoop();
     this.backoff =
-        inTurn
-            ? new Backoff(FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS, random)
-            : new Backoff(COURTESY_NANOS, LONGEST_COURTESY_NANOS, random);
+        dialsFirst
+            ? new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, random)
+            : new Backoff(YIELD_NANOS, MAX_YIELD_NANOS, random);
   }
 
   void start() {
-    execute(this::consider);
+    execute(this::dialIfIdle);
   }
 
   void readdress(NodeAddress newAddress) {
     address = newAddress;
   }
 
-  /** Called when the stream has ended, whichever node dialed it. */
-  void linkDown() {
-    execute(this::consider);
+  /** Called when a stream to the peer has ended, whichever node dialed it. */
+  void linkDown(PeerLink<?> ended) {
+    if (ended == link) {
+      execute(this::dialIfIdle);
+    }
   }
 
-  private void consider() {
+  private void dialIfIdle() {
     if (closed || busy) {
       return;
     }
     busy = true;
-    if (inTurn) {
+    if (dialsFirst) {
       dial();
     } else {
       later(backoff.nextNanos());
@@ -103,7 +106,7 @@ final class PeerDialer<M> {
     if (closed) {
       return;
     }
-    if (!inTurn && link.isUp()) {
+    if (!dialsFirst && link.isUp()) {
       // The other node has connected. A call of linkDown reports the end of its stream.
       busy = false;
       return;

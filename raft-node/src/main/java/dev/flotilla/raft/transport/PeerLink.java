@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.raft.env.Transport.Receiver;
 import io.grpc.Status;
@@ -22,18 +23,11 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Streams run on different event loops; the lock orders the receiver's
  * notifications.
  */
-final class PeerLink<M> {
+final class PeerLink<M extends MessageLite> {
   private static final Logger log = LoggerFactory.getLogger(PeerLink.class);
 
   // A stream without a greeting is ended after this time.
   private static final long GREETING_TIMEOUT_MILLIS = 2_000;
-
-  /** Called under the link's lock; exactly one up precedes each down. */
-  interface Events {
-    void up(int peer);
-
-    void down(int peer);
-  }
 
   /**
    * Shared by the links of one transport.
@@ -48,21 +42,31 @@ final class PeerLink<M> {
   private final StreamType<M> type;
   private final long bufferBytes;
   private final Shared shared;
-  private final Events events;
+
+  // Called under the lock; exactly one up precedes each down.
+  private final Runnable onUp;
+  private final Runnable onDown;
   private volatile @Nullable PeerStream<M> current;
 
   // Guarded by this.
   private @Nullable Incoming established;
   private int open;
   private boolean closed;
-  private String lastTrouble = "";
+  private String lastProblem = "";
 
-  PeerLink(int peer, StreamType<M> type, long bufferBytes, Shared shared, Events events) {
+  PeerLink(
+      int peer,
+      StreamType<M> type,
+      long bufferBytes,
+      Shared shared,
+      Runnable onUp,
+      Runnable onDown) {
     this.peer = peer;
     this.type = type;
     this.bufferBytes = bufferBytes;
     this.shared = shared;
-    this.events = events;
+    this.onUp = onUp;
+    this.onDown = onDown;
   }
 
   int peer() {
@@ -107,7 +111,7 @@ final class PeerLink<M> {
     if (closed) {
       return Optional.of(Status.UNAVAILABLE.withDescription("closing"));
     }
-    return established != null && established.inTurn() && !stream.inTurn()
+    return established != null && established.dialedByLowerId() && !stream.dialedByLowerId()
         ? Optional.of(Status.ALREADY_EXISTS.withDescription("connected already"))
         : Optional.empty();
   }
@@ -124,15 +128,14 @@ final class PeerLink<M> {
       older.stream.end(Status.ABORTED.withDescription("replaced by a newer stream"));
       // gRPC does not report the end of a stream that this node's server ended.
       discount(older);
-      events.down(peer);
+      onDown.run();
     }
-    if (!lastTrouble.isEmpty()) {
-      lastTrouble = "";
+    if (!lastProblem.isEmpty()) {
+      lastProblem = "";
       log.info(
           "node {}: {} stream to node {} is connected", shared.handshake.self(), type.name(), peer);
     }
-    shared.stats.connected();
-    events.up(peer);
+    onUp.run();
     return Optional.empty();
   }
 
@@ -149,25 +152,21 @@ final class PeerLink<M> {
     if (current == ended.stream) {
       current = null;
       established = null;
-      events.down(peer);
+      onDown.run();
     }
   }
 
   /** Completes the established stream, if this node dialed it. */
   synchronized void endDialed() {
-    PeerStream<M> stream = current;
-    if (stream != null && established != null && established.dialed) {
-      current = null;
-      established = null;
-      stream.finish();
-      events.down(peer);
+    if (established != null && established.dialed) {
+      finishCurrent();
     }
   }
 
   /** Logs a connection problem only when it differs from the last one, not at every attempt. */
-  synchronized void trouble(String what) {
-    if (!closed && current == null && !what.equals(lastTrouble)) {
-      lastTrouble = what;
+  synchronized void logProblem(String what) {
+    if (!closed && current == null && !what.equals(lastProblem)) {
+      lastProblem = what;
       log.info(
           "node {}: {} stream to node {}: {}", shared.handshake.self(), type.name(), peer, what);
     }
@@ -175,12 +174,16 @@ final class PeerLink<M> {
 
   synchronized void close() {
     closed = true;
+    finishCurrent();
+  }
+
+  private synchronized void finishCurrent() {
     PeerStream<M> stream = current;
     current = null;
     established = null;
     if (stream != null) {
       stream.finish();
-      events.down(peer);
+      onDown.run();
     }
   }
 
@@ -211,12 +214,12 @@ final class PeerLink<M> {
     }
 
     /** Whether the node with the lower id dialed it. */
-    boolean inTurn() {
+    boolean dialedByLowerId() {
       return dialed == shared.handshake.self() < peer;
     }
 
     void onReady() {
-      stream.onReady();
+      stream.wake();
     }
 
     /** Sends this node's greeting. The dialing side greets first. */
@@ -309,7 +312,7 @@ final class PeerLink<M> {
       if (end != null) {
         onEnd = null;
         release(this);
-        trouble(reason);
+        logProblem(reason);
         end.run();
         shared.streamEnded.accept(peer);
       }

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.raft.v1.BulkMessage;
@@ -36,7 +37,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   /** Passes a stream's messages to the peer's link, once the first message has named the peer. */
-  private final class Unknown<M> implements StreamObserver<M> {
+  private final class Unknown<M extends MessageLite> implements StreamObserver<M> {
     private final StreamType<M> type;
     private final Function<Peer, PeerLink<M>> link;
     private final ServerCallStreamObserver<M> outgoing;

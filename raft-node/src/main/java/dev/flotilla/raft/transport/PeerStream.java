@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.net.Network;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * is ready. The queue is bounded in bytes and refuses messages beyond that (H54). Any thread may
  * offer; one event loop sends.
  */
-final class PeerStream<M> {
+final class PeerStream<M extends MessageLite> {
   private final StreamType<M> type;
   private final EventLoop loop;
   private final long maxBytes;
@@ -41,10 +42,6 @@ final class PeerStream<M> {
     out = outgoing;
   }
 
-  void onReady() {
-    wake();
-  }
-
   /**
    * Sends the greeting before all queued messages, whatever the queue's limit. Called on the event
    * loop, or before the stream is established.
@@ -57,7 +54,7 @@ final class PeerStream<M> {
 
   /** Queues a message; false when the queue is full or the stream has ended. */
   boolean offer(M message) {
-    int size = type.sizeBytes(message);
+    int size = message.getSerializedSize();
     if (ended) {
       return false;
     }
@@ -70,7 +67,8 @@ final class PeerStream<M> {
     return true;
   }
 
-  private void wake() {
+  /** Sends queued messages as soon as gRPC is ready. */
+  void wake() {
     if (!woken.get() && woken.compareAndSet(false, true)) {
       execute(this::drain);
     }
@@ -84,7 +82,7 @@ final class PeerStream<M> {
       if (message == null) {
         return;
       }
-      int size = type.sizeBytes(message);
+      int size = message.getSerializedSize();
       queuedBytes.addAndGet(-size);
       out.onNext(message);
       stats.sent(type.count(message), size);

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
@@ -13,7 +14,7 @@ import java.util.Optional;
  * The differences between the two kinds of stream between nodes. Each has its own connection, so
  * that a snapshot never delays a heartbeat (H26).
  */
-sealed interface StreamType<M> {
+sealed interface StreamType<M extends MessageLite> {
 
   String name();
 
@@ -21,8 +22,6 @@ sealed interface StreamType<M> {
 
   /** The greeting, if the message is one. */
   Optional<Hello> greetingIn(M message);
-
-  int sizeBytes(M message);
 
   int count(M message);
 
@@ -47,11 +46,6 @@ sealed interface StreamType<M> {
     @Override
     public Optional<Hello> greetingIn(MessageBatch message) {
       return message.hasHello() ? Optional.of(message.getHello()) : Optional.empty();
-    }
-
-    @Override
-    public int sizeBytes(MessageBatch message) {
-      return message.getSerializedSize();
     }
 
     @Override
@@ -85,11 +79,6 @@ sealed interface StreamType<M> {
     @Override
     public Optional<Hello> greetingIn(BulkMessage message) {
       return message.hasHello() ? Optional.of(message.getHello()) : Optional.empty();
-    }
-
-    @Override
-    public int sizeBytes(BulkMessage message) {
-      return message.getSerializedSize();
     }
 
     @Override

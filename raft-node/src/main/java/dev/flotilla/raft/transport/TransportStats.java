@@ -7,7 +7,6 @@ public final class TransportStats {
   private final LongAdder sentMessages = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
   private final LongAdder droppedMessages = new LongAdder();
-  private final LongAdder connects = new LongAdder();
   private final LongAdder refusals = new LongAdder();
 
   void sent(int messages, int bytes) {
@@ -17,10 +16,6 @@ public final class TransportStats {
 
   void dropped(int messages) {
     droppedMessages.add(messages);
-  }
-
-  void connected() {
-    connects.increment();
   }
 
   void refused() {
@@ -40,10 +35,6 @@ public final class TransportStats {
    */
   public long droppedMessages() {
     return droppedMessages.sum();
-  }
-
-  public long connects() {
-    return connects.sum();
   }
 
   /** Streams that this node refused because of their greeting. */

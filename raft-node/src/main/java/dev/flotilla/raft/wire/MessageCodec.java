@@ -18,11 +18,6 @@ import org.jspecify.annotations.Nullable;
 public final class MessageCodec {
   private MessageCodec() {}
 
-  /** For a replica without an incarnation. */
-  public static RaftMessage encode(int group, Message message) {
-    return encode(group, message, 0, 0);
-  }
-
   /**
    * @param incarnation of the sending replica (H50)
    * @param groupMillis the group's time at the sender; 0 = unknown

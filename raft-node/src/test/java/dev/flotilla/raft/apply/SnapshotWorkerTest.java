@@ -2,10 +2,12 @@ package dev.flotilla.raft.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.ManualClock;
+import dev.flotilla.raft.env.SeededStreams;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.env.SimulatedDisk.Operation;
 import dev.flotilla.raft.node.MemoryNetwork;
@@ -29,19 +31,7 @@ final class SnapshotWorkerTest {
   @Test
   void aSnapshotIsStoredAlthoughTheOneBeforeCannotBeDeleted() throws IOException {
     SnapshotStore store = new SnapshotStore(disk, "snapshots", 1);
-    SnapshotWorker worker =
-        new SnapshotWorker(
-            disk,
-            recorder(),
-            listener ->
-                new SnapshotExchange(
-                    1,
-                    disk,
-                    clock,
-                    new MemoryNetwork(clock, new Random(1)).port(1),
-                    OPTIONS,
-                    listener));
-    worker.register(1, store);
+    SnapshotWorker worker = worker(store);
     worker.publish(1, store.newStagingDirectory(), base(10), 0);
     worker.pass();
     disk.setFaults((operation, path) -> {
@@ -57,6 +47,15 @@ final class SnapshotWorkerTest {
         .hasSize(2)
         .allSatisfy(event -> assertThat(event).isInstanceOf(ApplyEvent.SnapshotPublished.class));
     assertThat(store.latest().orElseThrow().base()).isEqualTo(base(20));
+  }
+
+  private SnapshotWorker worker(SnapshotStore store) {
+    NodeEnvironment env =
+        new NodeEnvironment(
+            clock, disk, new MemoryNetwork(clock, new Random(1)).port(1), new SeededStreams(1));
+    SnapshotWorker worker = new SnapshotWorker(1, env, OPTIONS, recorder());
+    worker.exchange().register(1, store);
+    return worker;
   }
 
   private ApplyEvent.Listener recorder() {

@@ -55,7 +55,7 @@ final class WaitingReadsTest {
     long id = client.nextId();
     ByteString body = ByteString.copyFromUtf8("get k");
     long deadline = clock.nanoTime() + afterNanos;
-    ClientCall call = new ClientCall(client, id, 1, ClientCall.Kind.QUERY, body, deadline);
+    ClientCall call = new ClientCall(client, id, 1, ClientCall.Kind.QUERY, body, deadline, 0);
     applier.submit(new ApplierWork.Query(1, List.of(call), minIndex, 1, Long.MAX_VALUE, 0));
     return id;
   }

@@ -55,7 +55,7 @@ final class PeerMessageFuzzTest {
         Fuzzer.of("peer messages")
             .allow(InvalidProtocolBufferException.class)
             .allow(IllegalStateException.class);
-    MESSAGES.forEach(message -> bytes.example(MessageCodec.encode(1, message).toByteArray()));
+    MESSAGES.forEach(message -> bytes.example(MessageCodec.encode(1, message, 0, 0).toByteArray()));
     bytes.run(input -> deliver(RaftMessage.parseFrom(input)));
   }
 
@@ -65,7 +65,7 @@ final class PeerMessageFuzzTest {
         Fuzzer.of("peer messages as text")
             .allow(TextFormat.ParseException.class)
             .allow(IllegalStateException.class);
-    MESSAGES.forEach(message -> texts.examples(MessageCodec.encode(1, message).toString()));
+    MESSAGES.forEach(message -> texts.examples(MessageCodec.encode(1, message, 0, 0).toString()));
     texts.run(input -> {
       RaftMessage.Builder message = RaftMessage.newBuilder();
       TextFormat.merge(new String(input, StandardCharsets.UTF_8), message);

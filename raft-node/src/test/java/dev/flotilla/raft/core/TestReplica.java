@@ -127,7 +127,7 @@ final class TestReplica {
   }
 
   List<Effect> receive(Message message) {
-    return step(new Input.Receive(message));
+    return step(new Input.Receive(message, 0));
   }
 
   List<Effect> receive(Message message, long incarnation) {

@@ -188,6 +188,7 @@ final class UnreadRepliesTest {
                 1,
                 command ? ClientCall.Kind.COMMAND : ClientCall.Kind.QUERY,
                 body,
+                0,
                 0)
             .answer(
                 Reply.newBuilder()

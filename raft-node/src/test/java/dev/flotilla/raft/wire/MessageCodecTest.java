@@ -39,7 +39,7 @@ final class MessageCodecTest {
   @ParameterizedTest
   @MethodSource("everyKindOfMessage")
   void aMessageComesBackAsItWentThroughBytes(Message message) throws Exception {
-    RaftMessage wire = overBytes(MessageCodec.encode(3, message));
+    RaftMessage wire = overBytes(MessageCodec.encode(3, message, 0, 0));
 
     assertThat(wire.getGroup()).isEqualTo(3);
     assertThat(MessageCodec.decode(wire)).contains(message);
@@ -52,7 +52,7 @@ final class MessageCodecTest {
 
     Message.AppendEntries back =
         (Message.AppendEntries)
-            MessageCodec.decode(overBytes(MessageCodec.encode(3, request))).orElseThrow();
+            MessageCodec.decode(overBytes(MessageCodec.encode(3, request, 0, 0))).orElseThrow();
 
     assertThat(back.entries()).hasSize(3);
     Entry entry = back.entries().getFirst();
@@ -105,7 +105,7 @@ final class MessageCodecTest {
   @MethodSource("malformations")
   void aMalformedMessageIsDroppedNotThrown(Consumer<RaftMessage.Builder> malform) {
     RaftMessage.Builder wire =
-        MessageCodec.encode(3, append(new Entry(9, 4, EntryKind.COMMAND, 0, new byte[1])))
+        MessageCodec.encode(3, append(new Entry(9, 4, EntryKind.COMMAND, 0, new byte[1])), 0, 0)
             .toBuilder();
     malform.accept(wire);
 
@@ -131,7 +131,7 @@ final class MessageCodecTest {
 
   @Test
   void aMessageThatNamesAnotherSenderThanItsStreamIsDropped() {
-    RaftMessage wire = MessageCodec.encode(3, new Message.VoteReply(1, 2, 5, true));
+    RaftMessage wire = MessageCodec.encode(3, new Message.VoteReply(1, 2, 5, true), 0, 0);
 
     assertThat(MessageCodec.decode(1, 2, wire)).isPresent();
     assertThat(MessageCodec.decode(3, 2, wire)).isEmpty();

@@ -35,13 +35,13 @@ final class ElectionMutants {
             .in(Focus.ELECTIONS)
             .edit(
                 "Election",
-                "boolean free = replica.ballot.vote() == request.from() ||"
-                    + " (replica.ballot.vote() == HardState.NO_VOTE && replica.leader == 0);",
+                "boolean free = replica.voteState.vote() == request.from() ||"
+                    + " (replica.voteState.vote() == HardState.NO_VOTE && replica.leader == 0);",
                 "boolean free = replica.role != Role.LEADER;")
             .edit("VoteState", "if (vote != HardState.NO_VOTE) {", "if (term < 0) {")
             .edit(
                 "Invariants",
-                "term > termBefore || voteBefore == HardState.NO_VOTE || replica.ballot.vote() =="
+                "term > termBefore || voteBefore == HardState.NO_VOTE || replica.voteState.vote() =="
                     + " voteBefore",
                 "true"),
         Mutant.of("vote-not-remembered", "H10", "the vote is not among what is written to disk")

@@ -67,18 +67,21 @@ final class MembershipMutants {
             .in(Focus.LOST_DISKS)
             .edit(
                 "ReplicaState",
-                "return bound == 0 ? !membership.isInitialised() : bound == incarnation;",
+                "return registered == 0 ? !membership.isInitialised() : registered == incarnation;",
                 "return true;")
             .edit(
                 "ReplicaState",
-                "return bound == 0 ? !identity.replacement() : bound == identity.incarnation();",
+                "return registered == 0 ? !identity.replacement() : registered == identity.incarnation();",
                 "return true;"),
         Mutant.of(
                 "acknowledgements-of-replaced-replicas-counted",
                 "H50",
                 "what a replica that lost its disk acknowledges counts as its predecessor's")
             .in(Focus.LOST_DISKS)
-            .edit("ReplicaState", "return bound == 0 || bound == incarnation;", "return true;"),
+            .edit(
+                "ReplicaState",
+                "return registered == 0 || registered == incarnation;",
+                "return true;"),
         Mutant.of(
                 "identity-kept-at-the-second-damage",
                 "H50",
@@ -105,7 +108,7 @@ final class MembershipMutants {
                 "H40",
                 "a snapshot carries a membership newer than its position")
             .in(Focus.MEMBERS)
-            .edit("AppliedMemberships", "if (at.index() > index) {", "if (at.index() < 0) {"),
+            .edit("ApplyQueue", "core.membershipAt(index)", "core.membershipAt(submittedIndex)"),
         Mutant.of(
                 "cut-membership-stays",
                 "thesis 4.1",

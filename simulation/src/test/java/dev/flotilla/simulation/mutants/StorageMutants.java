@@ -59,8 +59,8 @@ final class StorageMutants {
             .in(Focus.CRASHES)
             .edit(
                 "Applier",
-                "position = whole ? slot.machine.flush() : slot.machine.flushBehind();",
-                "position = slot.machine.applied();"),
+                "position = whole ? handle.machine.flush() : handle.machine.flushBehind();",
+                "position = handle.machine.applied();"),
         Mutant.of(
                 "flush-behind-promised-too-early",
                 "H36",

@@ -1,0 +1,116 @@
+package dev.flotilla.raft.replica;
+
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.raft.core.CoreStatus.PeerStatus;
+import dev.flotilla.raft.core.Effect.TransferEnded;
+import dev.flotilla.raft.core.Input;
+import dev.flotilla.raft.core.RaftOptions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One replica's leadership transfers: their target, and who waits for their end. The loop's thread
+ * only.
+ */
+public final class ReplicaTransfers {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaTransfers.class);
+
+  /** By then the other members have measured and reported their disks, which may be full too. */
+  private static final long DISK_FULL_PAUSE_NANOS = 2_000_000_000L;
+
+  /** Entries that a follower which keeps up may lack under load. */
+  private static final long MAX_LAG = 16;
+
+  private final ReplicaContext context;
+  private final Replica replica;
+  private final List<Consumer<TransferEnded>> waiting = new ArrayList<>();
+
+  /** When a leader with a full disk looks for a successor next. */
+  private long nextNanos;
+
+  ReplicaTransfers(ReplicaContext context, Replica replica) {
+    this.context = context;
+    this.replica = replica;
+  }
+
+  /** Starts a transfer, or waits for the one in progress. Target 0 is the best follower. */
+  public void start(int target, Consumer<TransferEnded> waiter) {
+    CoreStatus status = replica.status();
+    waiting.add(waiter);
+    if (!status.transferring()) {
+      replica.step(new Input.TransferLeadership(target != 0 ? target : warmSuccessor(status)));
+    }
+  }
+
+  /** Calls every waiter once. One that is added during the calls waits for the next transfer. */
+  void ended(TransferEnded ended) {
+    List<Consumer<TransferEnded>> all = List.copyOf(waiting);
+    waiting.clear();
+    all.forEach(waiter -> waiter.accept(ended));
+  }
+
+  /**
+   * Moves leadership away from a node that has no room for commands, to a member that has. Without
+   * such a member the leader stays: it still serves reads.
+   */
+  void startIfDiskFull() {
+    if (!replica.leads() || !context.disk.isFull(context.nowNanos)) {
+      nextNanos = context.nowNanos + DISK_FULL_PAUSE_NANOS;
+      return;
+    }
+    if (context.nowNanos - nextNanos < 0) {
+      return;
+    }
+    nextNanos = context.nowNanos + DISK_FULL_PAUSE_NANOS;
+    CoreStatus status = replica.status();
+    votersWithRoom(status)
+        .filter(peer -> peer.matchIndex() == status.lastIndex())
+        .min(Comparator.comparingLong(PeerStatus::sinceContactNanos))
+        .ifPresent(peer -> {
+          log.warn(
+              "{} {}: no room for commands, transferring leadership to node {}, which has",
+              context.options.name(),
+              replica.name,
+              peer.node());
+          replica.step(new Input.TransferLeadership(peer.node()));
+        });
+  }
+
+  /**
+   * Keeps leadership away from a node that has just started, if an older one can take it at once. 0
+   * leaves the choice to the core.
+   */
+  private int warmSuccessor(CoreStatus status) {
+    List<Integer> byUptime =
+        votersWithRoom(status)
+            .filter(peer -> keepsUp(peer, status.lastIndex(), context.options.raft()))
+            .map(PeerStatus::node)
+            .sorted(Comparator.comparingInt(node -> context.reportOf(node).uptimeMillis()))
+            .toList();
+    if (byUptime.isEmpty()) {
+      return 0;
+    }
+    int shortest = context.reportOf(byUptime.getFirst()).uptimeMillis();
+    return context.reportOf(byUptime.getLast()).isWarmerThan(shortest) ? byUptime.getLast() : 0;
+  }
+
+  private static boolean keepsUp(PeerStatus peer, long lastIndex, RaftOptions options) {
+    long lag = lastIndex - peer.matchIndex();
+    return lag == 0
+        ? peer.sinceContactNanos() < 2 * options.keepAliveNanos()
+        : lag <= MAX_LAG
+            && peer.state().equals("replicate")
+            && peer.sinceContactNanos() < options.heartbeatNanos();
+  }
+
+  private Stream<PeerStatus> votersWithRoom(CoreStatus status) {
+    return status.peers().stream()
+        .filter(peer -> status.membership().voters().contains(peer.node()))
+        .filter(peer -> !context.reportOf(peer.node()).diskLow());
+  }
+}
