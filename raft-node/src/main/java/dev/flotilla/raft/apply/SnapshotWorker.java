@@ -118,7 +118,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     } catch (IOException e) {
       throwIfDiskFailed(e);
       log.warn("group {}: no folder for a checkpoint", group, e);
-      listener.onEvent(new ApplyEvent.SnapshotFailed(group, "no folder: " + e.getMessage()));
+      // Names the peer: it does not wait for a checkpoint yet, and the core must try again (H43).
+      sent(group, peer, false, 0);
     }
   }
 

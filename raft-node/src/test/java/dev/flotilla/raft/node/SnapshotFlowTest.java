@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.SimulatedDisk;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -41,6 +43,27 @@ final class SnapshotFlowTest {
       assertThat(cluster.replica(cluster.awaitLeader(GROUP), GROUP).getSnapshotsSent()).isOne();
       // And from there it follows the log again.
       cluster.write("set later 1");
+      cluster.awaitEqualStates(GROUP);
+      assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isOne();
+    }
+  }
+
+  /** H43: the leader must learn of the failure, or it waits for this snapshot for ever. */
+  @Test
+  void aSnapshotWithoutRoomForItsFolderIsTriedAgain() throws IOException {
+    try (RuntimeCluster cluster = withAFollowerFarBehind(3)) {
+      SimulatedDisk disk = cluster.nodes.get(cluster.awaitLeader(GROUP)).disk;
+      disk.setFaults((operation, path) -> {
+        if (operation == SimulatedDisk.Operation.CREATE_DIRECTORY) {
+          throw new DiskFullException("no room for " + path);
+        }
+      });
+      cluster.start(3);
+      cluster.run(2_000);
+      assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isZero();
+
+      disk.setFaults(SimulatedDisk.Faults.NONE);
+
       cluster.awaitEqualStates(GROUP);
       assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isOne();
     }
