@@ -13,6 +13,9 @@ import java.util.List;
  * durableIndex + 1 .. lastIndex}.
  */
 final class EntryLog {
+  /** Kept although nobody waits for it: a lost message is sent again, a follower may lead next. */
+  private static final long MIN_CACHED_BYTES = 64 << 10;
+
   private final LogReader stored;
   private final TermIndex terms;
   private final LogChain chain;
@@ -179,6 +182,21 @@ final class EntryLog {
     durableIndex = index;
     cache.evict(maxCachedBytes, durableIndex);
     return true;
+  }
+
+  /**
+   * Removes entries from memory that are applied and were sent to all followers. In a full cache
+   * every entry would outlive a garbage collection, and copying them makes its pauses ten times as
+   * long.
+   */
+  void release(long appliedIndex, List<Progress> followers) {
+    long unused = Math.min(appliedIndex, durableIndex);
+    for (Progress follower : followers) {
+      if (follower.nextIndex >= cache.first()) { // the others are served from the disk already
+        unused = Math.min(unused, follower.nextIndex - 1);
+      }
+    }
+    cache.evict(MIN_CACHED_BYTES, unused);
   }
 
   void compactTo(SnapshotMeta newBase) {

@@ -167,7 +167,7 @@ public final class RaftCore {
       case Input.ChangeMembership change -> configChange.change(change);
       case Input.HardStateDurable(HardState hardState) -> election.onHardStateDurable(hardState);
       case Input.LogDurable(long index, long term) -> logDurable(index, term);
-      case Input.Applied(long index) -> replica.commitment.applied(index);
+      case Input.Applied(long index) -> applied(index);
       case Input.Compact(long index) -> snapshots.compact(index);
       case Input.SnapshotReceived received -> snapshotReceived(received);
       case Input.SnapshotSent sent -> snapshotSent(sent);
@@ -228,6 +228,11 @@ public final class RaftCore {
     if (replica.log.madeDurable(index, term) && replica.isLeader()) {
       commit();
     }
+  }
+
+  private void applied(long index) {
+    replica.commitment.applied(index);
+    replica.log.release(index, followers.all());
   }
 
   private void commit() {
