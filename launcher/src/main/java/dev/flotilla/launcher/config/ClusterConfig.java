@@ -146,6 +146,12 @@ public record ClusterConfig(
       return new Balancer(http, address, namespaces, hostNames, proxies, access, jwt, audit);
     }
 
+    /** These settings with the addresses of another balancer. */
+    Balancer at(Balancer other) {
+      return new Balancer(
+          other.http, other.etcd, namespaces, hostNames, proxies, access, jwt, audit);
+    }
+
     public HostPort listen() {
       return http.listen();
     }

@@ -29,7 +29,7 @@ public final class ClusterYaml {
   private static final String HEADER =
       """
       # A Flotilla cluster. flotilla up wrote this file and reads it again at the next start;
-      # timings, limits and reads may be changed while the cluster is down.
+      # timings, limits, reads and the balancer's keys, except its addresses, may be changed while the cluster is down.
       """;
   private static final String BOOTSTRAP =
       "# bootstrap: the groups are new, and nodes without data begin them. Removed when they"

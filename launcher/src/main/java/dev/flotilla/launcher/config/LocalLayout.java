@@ -82,6 +82,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         config(stored.clusterId(), directory, stored.tuning(), stored.groups(GroupKind.MVCC))
             .withBootstrap(stored.bootstrap())
             .with(stored.security());
+    config = config.with(stored.balancer().at(config.balancer()));
     int moved = basePort - stored.balancer().listen().port();
     for (Node node : stored.nodes()) {
       if (node.id() > nodes) {

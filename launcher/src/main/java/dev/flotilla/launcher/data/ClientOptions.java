@@ -61,7 +61,9 @@ public final class ClientOptions {
     } catch (NotAppliedException e) {
       throw CommandFailure.failed(
           String.valueOf(e.getMessage()),
-          "Start a cluster with: flotilla up (or say which cluster with --cluster).",
+          token.token() != null && tls.files(to.certificates()).isEmpty()
+              ? "This command talks to the nodes, which take no token. With TLS it needs --ca, --cert and --key."
+              : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
     }
   }

@@ -38,6 +38,18 @@ class DataDirectoryTest {
   }
 
   @Test
+  void aRestartKeepsTheBalancersAccessRules() throws Exception {
+    prepare(8080, 3, 3);
+    Path file = directory.configFile();
+    Files.writeString(
+        file,
+        Files.readString(file).replace("\nbalancer:\n", "\nbalancer:\n  access: users.yaml\n"));
+
+    assertThat(prepare(9080, 3, 3).balancer().access())
+        .isEqualTo(directory.path().resolve("users.yaml"));
+  }
+
+  @Test
   void theSecondStartKeepsTheClusterAndMayMoveItsPorts() throws Exception {
     ClusterConfig first = prepare(8080, 3, 3);
     ClusterConfig second = prepare(9080, 3, 3);
