@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
-  private final int most;
+  private final int maxOpen;
   private final Map<Ends, Channel> connections = new ConcurrentHashMap<>();
   private final AtomicLong refused = new AtomicLong();
   private final WarningLimit warnings = new WarningLimit(System::nanoTime);
@@ -36,11 +36,8 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   /** The addresses of a connection. No two open connections have the same. */
   private record Ends(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
 
-  /**
-   * @param most connections at a time
-   */
-  ConnectionLimit(int most) {
-    this.most = most;
+  ConnectionLimit(int maxOpen) {
+    this.maxOpen = maxOpen;
   }
 
   @Override
@@ -76,8 +73,8 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
    * all others, and a proxy can still use most.
    */
   private synchronized boolean admit(String address) {
-    int quarter = most / 4;
-    if (open >= (openByAddress.getOrDefault(address, 0) < quarter ? most : most - quarter)) {
+    int quarter = maxOpen / 4;
+    if (open >= (openByAddress.getOrDefault(address, 0) < quarter ? maxOpen : maxOpen - quarter)) {
       return false;
     }
     open++;
@@ -94,7 +91,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     if (warnings.isDue()) {
       log.warn(
           "too many connections: the limit is {}, or three quarters for one address; {} refused",
-          most,
+          maxOpen,
           refused.get());
     }
   }

@@ -53,9 +53,8 @@ public final class Network implements AutoCloseable {
 
   private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
-  // A host that died without a word is found in two ways: bytes it never acknowledged (the kernel's
-  // user
-  // timeout, seconds) and, on an idle connection, an unanswered ping.
+  // A dead host is detected in two ways: by bytes that it never acknowledges (TCP_USER_TIMEOUT)
+  // and, on an idle connection, by an unanswered ping.
   private static final int USER_TIMEOUT_MILLIS = 5_000;
   private static final long CLIENT_PING_SECONDS = 10;
   private static final long SERVER_PING_SECONDS = 5;
@@ -108,7 +107,7 @@ public final class Network implements AutoCloseable {
   public Network(int threads) {
     this(
         threads,
-        aQuarterOfTheDescriptors(),
+        defaultMaxConnections(),
         Math.max(MIN_BUFFER_BYTES, Runtime.getRuntime().maxMemory() / BUFFER_HEAP_PART));
   }
 
@@ -162,7 +161,7 @@ public final class Network implements AutoCloseable {
     return new Network(this, identity);
   }
 
-  private static int aQuarterOfTheDescriptors() {
+  private static int defaultMaxConnections() {
     long descriptors =
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
             ? system.getMaxFileDescriptorCount()

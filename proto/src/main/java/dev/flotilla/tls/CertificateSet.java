@@ -3,6 +3,7 @@ package dev.flotilla.tls;
 import io.grpc.util.CertificateUtils;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -72,7 +73,7 @@ record CertificateSet(
   }
 
   private static boolean fits(PrivateKey key, X509Certificate certificate) {
-    byte[] text = "flotilla".getBytes(java.nio.charset.StandardCharsets.US_ASCII);
+    byte[] text = "flotilla".getBytes(StandardCharsets.US_ASCII);
     String algorithm = key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA";
     try {
       Signature signature = Signature.getInstance(algorithm);
@@ -133,14 +134,6 @@ record CertificateSet(
 
   boolean isRevoked(X509Certificate certificate) {
     return revoked.stream().anyMatch(list -> list.isRevoked(certificate));
-  }
-
-  X509Certificate[] authorityArray() {
-    return authorities.toArray(X509Certificate[]::new);
-  }
-
-  X509Certificate[] chainArray() {
-    return chain.toArray(X509Certificate[]::new);
   }
 
   /** Equal certificates mean an equal key, which has no equals method of its own. */

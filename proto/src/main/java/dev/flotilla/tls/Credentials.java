@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Credentials implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Credentials.class);
-  private static final Duration LOOK_PAUSE = Duration.ofSeconds(2);
+  private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
   private static final String PROTOCOL = "TLSv1.3";
 
   /**
@@ -112,8 +112,8 @@ public final class Credentials implements AutoCloseable {
   }
 
   private void use(CertificateSet found) throws IOException, GeneralSecurityException {
-    trust.updateTrustCredentials(found.authorityArray());
-    keys.updateIdentityCredentials(found.chainArray(), found.key());
+    trust.updateTrustCredentials(found.authorities().toArray(X509Certificate[]::new));
+    keys.updateIdentityCredentials(found.chain().toArray(X509Certificate[]::new), found.key());
     current = found;
     // Should BoringSSL send tickets all the same, none outlives what was trusted when it was made.
     byte[] generation = Long.toHexString(++generations).getBytes(StandardCharsets.US_ASCII);
@@ -123,15 +123,15 @@ public final class Credentials implements AutoCloseable {
   private void follow() {
     try {
       while (true) {
-        Thread.sleep(LOOK_PAUSE); // how soon new files are seen
-        look();
+        Thread.sleep(RELOAD_INTERVAL); // how soon new files are seen
+        reload();
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void look() {
+  private void reload() {
     try {
       if (!current.revoked().isEmpty() && Files.notExists(files.revoked())) {
         throw new IOException(files.revoked() + ": there is no such file any more");
