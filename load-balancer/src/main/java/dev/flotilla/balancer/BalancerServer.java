@@ -29,6 +29,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Network;
+import dev.flotilla.slot.Slots;
 import dev.flotilla.tls.Credentials;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.micrometer.core.instrument.Gauge;
@@ -166,7 +167,7 @@ public final class BalancerServer implements AutoCloseable {
               network.nextLoop(),
               network);
       EtcdServer server =
-          EtcdServer.start(etcd.http(), services.definitions(), gate, network, registry);
+          EtcdServer.start(etcd.http(), services, services.definitions(), gate, network, registry);
       closers.push(server::close);
       closers.push(services::close); // before the server, because watches do not end by themselves
     }
@@ -223,9 +224,8 @@ public final class BalancerServer implements AutoCloseable {
           .tag("group", breaker.getName())
           .register(registry);
     }
-    int slots = dev.flotilla.slot.Slots.COUNT;
     for (GroupView group : router.groups()) {
-      double share = group.slots() / (double) slots;
+      double share = group.slots() / (double) Slots.COUNT;
       Gauge.builder("flotilla_ring_share_ratio", () -> share)
           .description("Share of all slots that the group owns.")
           .tag("group", group.name())

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer;
 
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -23,12 +24,7 @@ public interface LocalNodes {
 
     /** Parses a name such as {@code kill}; empty when unknown. */
     public static Optional<Action> parse(String text) {
-      for (Action action : values()) {
-        if (action.text().equals(text)) {
-          return Optional.of(action);
-        }
-      }
-      return Optional.empty();
+      return Arrays.stream(values()).filter(action -> action.text().equals(text)).findFirst();
     }
 
     public String text() {

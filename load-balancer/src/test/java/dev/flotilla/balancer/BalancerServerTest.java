@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.discovery.Layout;
 import dev.flotilla.client.ring.RingGroup;
@@ -310,7 +310,7 @@ final class BalancerServerTest {
             HttpOptions.of("127.0.0.1", port, Duration.ofSeconds(3)),
             List.of(),
             "test",
-            GateLimits.defaults(),
+            TestGates.LIMITS,
             RouterOptions.defaults(),
             AccessSource.OPEN,
             null,

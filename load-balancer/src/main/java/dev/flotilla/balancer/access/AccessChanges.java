@@ -30,9 +30,7 @@ public final class AccessChanges {
   public static UnaryOperator<AccessTable> enable() {
     return table -> {
       User root = user(table, AccessRules.ROOT, Reason.NO_ROOT_USER);
-      if (!root.getRolesList().contains(AccessRules.ROOT)) {
-        throw new AccessChangeException(Reason.NO_ROOT_ROLE);
-      }
+      require(root.getRolesList().contains(AccessRules.ROOT), Reason.NO_ROOT_ROLE);
       return table.toBuilder().setEnabled(true).build();
     };
   }
@@ -40,7 +38,7 @@ public final class AccessChanges {
   /** As {@link #enable}, with a token for the user {@code root}, who is added if there is none. */
   public static UnaryOperator<AccessTable> enableWith(ByteString rootToken) {
     return table -> {
-      boolean known = table.getUsersList().stream().anyMatch(AccessChanges::isRoot);
+      boolean known = findUser(table, AccessRules.ROOT) >= 0;
       AccessTable withRoot =
           known
               ? table
@@ -52,10 +50,6 @@ public final class AccessChanges {
     };
   }
 
-  private static boolean isRoot(User user) {
-    return user.getName().equals(AccessRules.ROOT);
-  }
-
   public static UnaryOperator<AccessTable> disable() {
     return table -> table.toBuilder().setEnabled(false).build();
   }
@@ -63,9 +57,7 @@ public final class AccessChanges {
   public static UnaryOperator<AccessTable> addUser(User added) {
     return table -> {
       require(!added.getName().isEmpty(), Reason.NO_USER_NAME);
-      require(
-          table.getUsersList().stream().noneMatch(user -> user.getName().equals(added.getName())),
-          Reason.USER_EXISTS);
+      require(findUser(table, added.getName()) < 0, Reason.USER_EXISTS);
       added.getRolesList().forEach(role -> requireRole(table, role));
       return checked(table.toBuilder().addUsers(added));
     };
@@ -73,11 +65,9 @@ public final class AccessChanges {
 
   public static UnaryOperator<AccessTable> removeUser(String name) {
     return table -> {
-      User removed = user(table, name, Reason.NO_SUCH_USER);
+      int found = existing(findUser(table, name), Reason.NO_SUCH_USER);
       requireManageable(table, name.equals(AccessRules.ROOT));
-      List<User> users = new ArrayList<>(table.getUsersList());
-      users.remove(removed);
-      return table.toBuilder().clearUsers().addAllUsers(users).build();
+      return table.toBuilder().removeUsers(found).build();
     };
   }
 
@@ -170,8 +160,7 @@ public final class AccessChanges {
   /** Removes the role also from all users. */
   public static UnaryOperator<AccessTable> removeRole(String name) {
     return table -> {
-      int found = findRole(table, name);
-      require(found >= 0, Reason.NO_SUCH_ROLE);
+      int found = existing(findRole(table, name), Reason.NO_SUCH_ROLE);
       requireManageable(table, name.equals(AccessRules.ROOT));
       AccessTable.Builder next = table.toBuilder().removeRoles(found);
       for (User.Builder user : next.getUsersBuilderList()) {
@@ -212,7 +201,7 @@ public final class AccessChanges {
 
   private static UnaryOperator<AccessTable> changeUser(String name, Consumer<User.Builder> change) {
     return table -> {
-      int found = table.getUsersList().indexOf(user(table, name, Reason.NO_SUCH_USER));
+      int found = existing(findUser(table, name), Reason.NO_SUCH_USER);
       AccessTable.Builder next = table.toBuilder();
       change.accept(next.getUsersBuilder(found));
       return checked(next);
@@ -221,8 +210,7 @@ public final class AccessChanges {
 
   private static UnaryOperator<AccessTable> changeRole(String name, Consumer<Role.Builder> change) {
     return table -> {
-      int found = findRole(table, name);
-      require(found >= 0, Reason.NO_SUCH_ROLE);
+      int found = existing(findRole(table, name), Reason.NO_SUCH_ROLE);
       AccessTable.Builder next = table.toBuilder();
       change.accept(next.getRolesBuilder(found));
       return checked(next);
@@ -230,16 +218,21 @@ public final class AccessChanges {
   }
 
   public static User user(AccessTable table, String name, Reason missing) {
-    return table.getUsersList().stream()
-        .filter(user -> user.getName().equals(name))
-        .findFirst()
-        .orElseThrow(() -> new AccessChangeException(missing));
+    return table.getUsers(existing(findUser(table, name), missing));
   }
 
   public static Role role(AccessTable table, String name) {
-    int found = findRole(table, name);
-    require(found >= 0, Reason.NO_SUCH_ROLE);
+    int found = existing(findRole(table, name), Reason.NO_SUCH_ROLE);
     return table.getRoles(found);
+  }
+
+  private static int existing(int index, Reason missing) {
+    require(index >= 0, missing);
+    return index;
+  }
+
+  private static int findUser(AccessTable table, String name) {
+    return table.getUsersList().stream().map(User::getName).toList().indexOf(name);
   }
 
   private static int findRole(AccessTable table, String name) {

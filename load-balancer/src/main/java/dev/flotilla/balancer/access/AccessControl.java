@@ -10,8 +10,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -36,10 +38,6 @@ public final class AccessControl {
           new LinkedBlockingQueue<>(MAX_WAITING_PASSWORDS),
           Thread.ofPlatform().name("passwords").daemon().factory());
 
-  public AccessControl(AccessSource source) {
-    this(source, null);
-  }
-
   /**
    * @param jwt null = no JSON Web Tokens are accepted
    */
@@ -61,12 +59,17 @@ public final class AccessControl {
     return Tokens.create(random);
   }
 
-  /**
-   * Fails with {@link java.util.concurrent.RejectedExecutionException} when too many passwords
-   * wait.
-   */
+  /** Fails with {@link RejectedExecutionException} when too many passwords wait. */
   public CompletableFuture<PasswordHash> hash(String password) {
-    return CompletableFuture.supplyAsync(() -> Passwords.hash(password, random), hashing);
+    return onHashingThread(() -> Passwords.hash(password, random));
+  }
+
+  private <T> CompletableFuture<T> onHashingThread(Supplier<T> work) {
+    try {
+      return CompletableFuture.supplyAsync(work, hashing);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /**
@@ -78,12 +81,10 @@ public final class AccessControl {
       return CompletableFuture.completedFuture(Optional.of(password));
     }
     User user = rules().user(name).orElse(User.getDefaultInstance());
-    return CompletableFuture.supplyAsync(
-        () ->
-            !password.isEmpty() && Passwords.matches(password, user.getPassword())
-                ? Optional.of(sessions.begin(user))
-                : Optional.empty(),
-        hashing);
+    return onHashingThread(() ->
+        !password.isEmpty() && Passwords.matches(password, user.getPassword())
+            ? Optional.of(sessions.begin(user))
+            : Optional.empty());
   }
 
   /**

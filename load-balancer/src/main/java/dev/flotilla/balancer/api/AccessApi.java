@@ -15,7 +15,6 @@ import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Level;
@@ -76,47 +75,48 @@ final class AccessApi {
     String action = fields.getOrDefault("action", "");
     String user = fields.getOrDefault("user", "");
     String role = fields.getOrDefault("role", "");
+    if (action.equals("test")) {
+      return completed(test(user, fields.getOrDefault("key", "")));
+    }
     String token = access.createToken();
     ByteString hash = Tokens.hash(token);
-    return switch (action) {
-      case "test" -> completed(test(user, fields.getOrDefault("key", "")));
-      case "add-user" -> {
-        User.Builder added =
-            User.newBuilder()
-                .setName(user)
-                .addTokenHashes(hash)
-                .setOperationsPerSecond(rate(fields.getOrDefault("operations-per-second", "0")));
-        if (!role.isEmpty()) {
-          added.addRoles(role);
-        }
-        yield change(request, action + " " + user, AccessChanges.addUser(added.build()), token);
-      }
-      case "add-token" ->
-          change(request, action + " " + user, AccessChanges.addToken(user, hash), token);
-      case "end-old-tokens" ->
-          change(request, action + " " + user, AccessChanges.endOldTokens(user), null);
-      case "remove-user" ->
-          change(request, action + " " + user, AccessChanges.removeUser(user), null);
-      case "grant-role" ->
-          change(
-              request, action + " " + user + " " + role, AccessChanges.grantRole(user, role), null);
-      case "revoke-role" ->
-          change(
-              request,
-              action + " " + user + " " + role,
-              AccessChanges.revokeRole(user, role),
-              null);
-      case "grant" ->
-          change(request, action + " " + role, AccessChanges.extendRole(role(role, fields)), null);
-      case "remove-role" ->
-          change(request, action + " " + role, AccessChanges.removeRole(role), null);
-      case "enable" -> change(request, action, AccessChanges.enableWith(hash), token);
-      case "disable" -> change(request, action, AccessChanges.disable(), null);
-      default ->
-          throw HttpProblem.badRequest(
-              "action must be add-user, add-token, end-old-tokens, remove-user, grant-role,"
-                  + " revoke-role, grant, remove-role, enable, disable or test");
-    };
+    UnaryOperator<AccessTable> change =
+        switch (action) {
+          case "add-user" -> {
+            User.Builder added =
+                User.newBuilder()
+                    .setName(user)
+                    .addTokenHashes(hash)
+                    .setOperationsPerSecond(
+                        rate(fields.getOrDefault("operations-per-second", "0")));
+            if (!role.isEmpty()) {
+              added.addRoles(role);
+            }
+            yield AccessChanges.addUser(added.build());
+          }
+          case "add-token" -> AccessChanges.addToken(user, hash);
+          case "end-old-tokens" -> AccessChanges.endOldTokens(user);
+          case "remove-user" -> AccessChanges.removeUser(user);
+          case "grant-role" -> AccessChanges.grantRole(user, role);
+          case "revoke-role" -> AccessChanges.revokeRole(user, role);
+          case "grant" -> AccessChanges.extendRole(role(role, fields));
+          case "remove-role" -> AccessChanges.removeRole(role);
+          case "enable" -> AccessChanges.enableWith(hash);
+          case "disable" -> AccessChanges.disable();
+          default ->
+              throw HttpProblem.badRequest(
+                  "action must be add-user, add-token, end-old-tokens, remove-user, grant-role,"
+                      + " revoke-role, grant, remove-role, enable, disable or test");
+        };
+    String subject =
+        switch (action) {
+          case "enable", "disable" -> "";
+          case "grant", "remove-role" -> " " + role;
+          case "grant-role", "revoke-role" -> " " + user + " " + role;
+          default -> " " + user;
+        };
+    boolean issuesToken = Set.of("add-user", "add-token", "enable").contains(action);
+    return change(request, action + subject, change, issuesToken ? token : null);
   }
 
   private static int rate(String text) {
@@ -184,13 +184,7 @@ final class AccessApi {
     Throwable cause =
         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
     if (!(cause instanceof AccessChangeException refused)) {
-      return new HttpProblem(
-          503,
-          "UNAVAILABLE",
-          OutcomeCode.UNKNOWN,
-          true,
-          WebResponse.ResponseMeta.NONE,
-          "the change was not confirmed: " + cause.getMessage());
+      return HttpProblem.unconfirmed("the change was not confirmed: " + cause.getMessage());
     }
     return switch (refused.reason()) {
       case NO_SUCH_USER, NO_SUCH_ROLE -> HttpProblem.notFound(refused.reason().text());

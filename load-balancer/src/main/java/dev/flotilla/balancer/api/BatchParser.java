@@ -10,7 +10,6 @@ import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -159,8 +158,8 @@ final class BatchParser {
     byte @Nullable [] value;
     @Nullable Long ttlMillis;
     @Nullable Long delta;
-    @Nullable Long min;
-    @Nullable Long max;
+    long min = Long.MIN_VALUE;
+    long max = Long.MAX_VALUE;
     boolean returnValue;
     Precondition precondition = Precondition.NONE;
 
@@ -204,24 +203,14 @@ final class BatchParser {
         throw HttpProblem.badRequest(
             op + " takes only " + String.join(", ", allowed) + ", in operation " + number);
       }
+      long ttl = ttlMillis == null ? 0 : ttlMillis;
       return switch (op) {
         case "get" -> new KvRequest.Get(key, KvRequest.Get.INLINE_BYTES, Consistency.LINEARIZABLE);
         case "delete" -> new KvRequest.Delete(key, precondition, returnValue);
         case "touch" ->
             new KvRequest.Touch(key, precondition, required(ttlMillis, "ttl", number), returnValue);
-        case "add" ->
-            new KvRequest.Add(
-                key,
-                required(delta, "delta", number),
-                Objects.requireNonNullElse(min, Long.MIN_VALUE),
-                Objects.requireNonNullElse(max, Long.MAX_VALUE),
-                Objects.requireNonNullElse(ttlMillis, 0L));
-        default ->
-            new KvRequest.Put(
-                key,
-                required(value, "value", number),
-                precondition,
-                Objects.requireNonNullElse(ttlMillis, 0L));
+        case "add" -> new KvRequest.Add(key, required(delta, "delta", number), min, max, ttl);
+        default -> new KvRequest.Put(key, required(value, "value", number), precondition, ttl);
       };
     }
 

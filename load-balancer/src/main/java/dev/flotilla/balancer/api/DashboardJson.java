@@ -2,7 +2,7 @@ package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
-import dev.flotilla.balancer.view.FeedItem;
+import dev.flotilla.balancer.view.Feed;
 import dev.flotilla.balancer.view.Moment;
 import dev.flotilla.balancer.view.Traffic;
 import dev.flotilla.client.cluster.ClusterEvent;
@@ -15,37 +15,22 @@ import dev.flotilla.slot.Slots;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-final class DashboardJson {
-  /** Values that do not change while the balancer runs. */
-  record About(
-      String clusterId,
-      String version,
-      long ringEpoch,
-      boolean chaos,
-      @Nullable String grafana,
-      boolean insecure) {}
+/** The dashboard's data as JSON without line breaks, as server-sent events require. */
+record DashboardJson(String clusterId, long ringEpoch, OperatorServices operator) {
 
-  private final About about;
-
-  DashboardJson(About about) {
-    this.about = about;
-  }
-
-  /** Without line breaks, as server-sent events require. */
   byte[] of(Snapshot snapshot) {
     ObjectNode json =
         JsonBody.object()
             .put("at", snapshot.cluster().atMillis())
-            .put("clusterId", about.clusterId())
-            .put("version", about.version())
-            .put("ringEpoch", about.ringEpoch())
-            .put("chaos", about.chaos())
-            .put("grafana", about.grafana())
-            .put("insecure", about.insecure());
+            .put("clusterId", clusterId)
+            .put("version", operator.version())
+            .put("ringEpoch", ringEpoch)
+            .put("chaos", operator.localNodes() != null)
+            .put("grafana", operator.grafana())
+            .put("insecure", operator.insecure());
     Traffic traffic = snapshot.traffic();
     var groups = json.putArray("groups");
     snapshot
@@ -78,7 +63,6 @@ final class DashboardJson {
     return findings;
   }
 
-  /** Without line breaks, as server-sent events require. */
   static byte[] of(List<Moment> past) {
     ArrayNode moments = JsonBody.array();
     for (Moment moment : past) {
@@ -168,8 +152,7 @@ final class DashboardJson {
     return json;
   }
 
-  /** Without line breaks, as server-sent events require. */
-  static byte[] of(FeedItem item) {
+  static byte[] of(Feed.Item item) {
     ClusterEvent event = item.event();
     return JsonBody.bytes(
         JsonBody.object()

@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.api.DashboardJson.About;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -9,7 +8,7 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.balancer.view.ClusterWatch;
-import dev.flotilla.balancer.view.FeedItem;
+import dev.flotilla.balancer.view.Feed;
 import dev.flotilla.client.routing.KvService;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -32,15 +31,7 @@ final class EventStream {
   EventStream(KvService service, Gate gate, String clusterId, OperatorServices operator) {
     this.gate = gate;
     this.watch = operator.watch();
-    this.json =
-        new DashboardJson(
-            new About(
-                clusterId,
-                operator.version(),
-                service.slots().epoch(),
-                operator.localNodes() != null,
-                operator.grafana(),
-                operator.insecure()));
+    this.json = new DashboardJson(clusterId, service.slots().epoch(), operator);
   }
 
   Route route() {
@@ -77,7 +68,7 @@ final class EventStream {
   }
 
   private void send(ClusterWatch.News news, OutputStream out) throws IOException {
-    for (FeedItem item : news.items()) {
+    for (Feed.Item item : news.items()) {
       event(out, "event: feed\nid: " + item.id(), DashboardJson.of(item));
     }
     ClusterWatch.Snapshot snapshot = news.snapshot();

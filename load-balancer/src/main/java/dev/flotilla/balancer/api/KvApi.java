@@ -34,8 +34,8 @@ final class KvApi {
         Route.data("PUT", PATH, calls.gate.limits().maxValueBytes(), this::put),
         Route.data("POST", PATH, 0, this::update),
         Route.data("DELETE", PATH, 0, this::delete),
-        Route.data("GET", PATH, 0, this::get),
-        Route.data("HEAD", PATH, 0, this::head));
+        Route.data("GET", PATH, 0, (WebRequest request) -> read(request, false)),
+        Route.data("HEAD", PATH, 0, (WebRequest request) -> read(request, true)));
   }
 
   /** The key from the path, percent-decoded to bytes. */
@@ -126,12 +126,9 @@ final class KvApi {
   }
 
   private static boolean returnsValue(QueryString query) {
-    query
-        .text("include")
-        .filter(wanted -> !wanted.equals("value"))
-        .ifPresent(_ -> {
-          throw HttpProblem.badRequest("include must be value");
-        });
+    if (!query.text("include").orElse("value").equals("value")) {
+      throw HttpProblem.badRequest("include must be value");
+    }
     return query.text("include").isPresent();
   }
 
@@ -166,14 +163,6 @@ final class KvApi {
     return calls
         .execute(request, new KvRequest.Delete(key, presentIf(request), returnsValue(query)))
         .thenApply(this::changed);
-  }
-
-  private CompletableFuture<WebResponse> get(WebRequest request) {
-    return read(request, false);
-  }
-
-  private CompletableFuture<WebResponse> head(WebRequest request) {
-    return read(request, true);
   }
 
   private CompletableFuture<WebResponse> read(WebRequest request, boolean head) {

@@ -73,13 +73,7 @@ public final class KvCalls {
       return future.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new HttpProblem(
-          503,
-          FailureCode.UNAVAILABLE.name(),
-          OutcomeCode.UNKNOWN,
-          FailureCode.UNAVAILABLE.retryable(),
-          ResponseMeta.NONE,
-          "the balancer is shutting down");
+      throw HttpProblem.unconfirmed("the balancer is shutting down");
     } catch (ExecutionException e) {
       throw new IllegalStateException("routing failed", e.getCause());
     }
@@ -155,39 +149,32 @@ public final class KvCalls {
     return switch (answer) {
       case KvAnswer.Failed failed -> failure(failed);
       case KvAnswer.ConditionFailed failed ->
-          new HttpProblem(
+          notApplied(
               412,
               "PRECONDITION_FAILED",
-              OutcomeCode.NOT_APPLIED,
-              false,
-              meta(failed),
+              failed,
               failed.revision() == 0
                   ? "the key is absent"
                   : "the key's revision is " + failed.revision());
       case KvAnswer.OutOfBounds refused ->
-          new HttpProblem(
+          notApplied(
               412,
               "OUT_OF_BOUNDS",
-              OutcomeCode.NOT_APPLIED,
-              false,
-              meta(refused),
+              refused,
               "the counter is " + refused.value() + "; the sum would be outside its bounds");
       case KvAnswer.Absent _, KvAnswer.Written _ ->
-          new HttpProblem(
-              404, "NOT_FOUND", OutcomeCode.NOT_APPLIED, false, meta(answer), "the key is absent");
+          notApplied(404, "NOT_FOUND", answer, "the key is absent");
       case KvAnswer.Added _, KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ ->
           unexpected(answer);
     };
   }
 
+  private HttpProblem notApplied(int status, String code, KvAnswer answer, String sentence) {
+    return new HttpProblem(status, code, OutcomeCode.NOT_APPLIED, false, meta(answer), sentence);
+  }
+
   /** The answer does not match the request, which is a bug. */
   public HttpProblem unexpected(KvAnswer answer) {
-    return new HttpProblem(
-        500,
-        FailureCode.INTERNAL.name(),
-        OutcomeCode.UNKNOWN,
-        false,
-        meta(answer),
-        "the group's answer does not fit the request");
+    return HttpProblem.internal(meta(answer), "the group's answer does not fit the request");
   }
 }

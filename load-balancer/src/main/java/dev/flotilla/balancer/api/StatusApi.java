@@ -7,8 +7,6 @@ import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.balancer.view.ClusterWatch;
-import dev.flotilla.client.cluster.ClusterMonitor;
 import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
@@ -19,9 +17,6 @@ import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.slot.Slots;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -33,32 +28,16 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Probes, metrics and cluster status. Served under overload too. */
-final class StatusApi {
+record StatusApi(
+    KvService service,
+    AccessControl access,
+    String clusterId,
+    OperatorServices operator,
+    PrometheusMeterRegistry registry) {
   /** Within the two seconds or more that health checks wait. */
   private static final CallOptions READINESS = new CallOptions(1_500_000_000L, null);
 
   private static final String PROMETHEUS_TEXT = "text/plain;version=0.0.4;charset=utf-8";
-
-  private final KvService service;
-  private final AccessControl access;
-  private final String clusterId;
-  private final ClusterMonitor monitor;
-  private final ClusterWatch watch;
-  private final PrometheusMeterRegistry registry;
-
-  StatusApi(
-      KvService service,
-      AccessControl access,
-      String clusterId,
-      OperatorServices operator,
-      PrometheusMeterRegistry registry) {
-    this.service = service;
-    this.access = access;
-    this.clusterId = clusterId;
-    this.monitor = operator.monitor();
-    this.watch = operator.watch();
-    this.registry = registry;
-  }
 
   List<Route> routes() {
     return List.of(
@@ -108,7 +87,8 @@ final class StatusApi {
     json.set("groups", groups);
     if (!ready) {
       ArrayNode causes = json.putArray("causes");
-      watch
+      operator
+          .watch()
           .diagnosis()
           .ifPresent(now -> now.findings().forEach(finding -> causes.add(finding.text())));
     }
@@ -131,18 +111,13 @@ final class StatusApi {
   }
 
   private WebResponse metrics(WebRequest request) {
-    try {
-      ByteArrayOutputStream text = new ByteArrayOutputStream(64 << 10);
-      registry.scrape(text, PROMETHEUS_TEXT);
-      return new WebResponse(200).body(PROMETHEUS_TEXT, ByteBuffer.wrap(text.toByteArray()));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    byte[] text = registry.scrape(PROMETHEUS_TEXT).getBytes(StandardCharsets.UTF_8);
+    return new WebResponse(200).body(PROMETHEUS_TEXT, ByteBuffer.wrap(text));
   }
 
   /** Groups with leader, term and members, from the nodes' current status. */
   private WebResponse status(WebRequest request) {
-    ClusterView cluster = KvCalls.await(monitor.look(service.groups(), List.of()));
+    ClusterView cluster = KvCalls.await(operator.monitor().look(service.groups(), List.of()));
     ObjectNode json =
         JsonBody.object()
             .put("clusterId", clusterId)

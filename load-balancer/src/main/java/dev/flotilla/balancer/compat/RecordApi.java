@@ -1,24 +1,56 @@
 package dev.flotilla.balancer.compat;
 
 import dev.flotilla.balancer.api.KvCalls;
+import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Precondition;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.node.ObjectNode;
 
-/** Appends records: {@code POST /api/write {"data":"...","source":"..."}}. */
+/**
+ * Appends numbered records: {@code POST /api/write {"data":"...","source":"..."}}.
+ *
+ * <p>Record N has the key {@code records/N}, with N in twenty digits. The key {@code records.last}
+ * holds the last number given out, so a number is never used twice: not by another balancer, not
+ * after a restart, and not after its record was deleted.
+ *
+ * <p>A record that was refused gives its number back, unless another balancer has taken the next
+ * one meanwhile. A number stays without a record only then, or when a balancer ends or a write has
+ * an unknown outcome between the two steps.
+ */
 public final class RecordApi {
   private static final int MAX_BODY_BYTES = 1 << 20;
 
+  private static final Logger LOG = LoggerFactory.getLogger(RecordApi.class);
+  private static final byte[] LAST = "records.last".getBytes(StandardCharsets.US_ASCII);
+
+  /** Numbers tried before an append fails, when others have put records under such keys. */
+  private static final int MAX_ATTEMPTS = 64;
+
+  private static final long MAX_WAIT_SECONDS = 5;
+
   private final KvCalls calls;
-  private final RecordLog records;
+
+  /** Serialises this balancer's appends, so that a refused one can give its number back. */
+  private final ReentrantLock lock = new ReentrantLock(true);
 
   public RecordApi(KvCalls calls) {
     this.calls = calls;
-    this.records = new RecordLog(calls);
   }
 
   public Route route() {
@@ -32,14 +64,78 @@ public final class RecordApi {
             JsonBody.object()
                 .put("data", fields.get("data"))
                 .put("source", fields.getOrDefault("source", "")));
-    RecordLog.Appended appended = records.append(request.pass(), value);
-    KvAnswer.Written written = appended.answer();
-    return WebResponse.json(
-            200,
-            JsonBody.object()
-                .put("success", true)
-                .put("entryId", appended.id())
-                .put("leader", calls.leaderOf(written.group())))
-        .meta(calls.meta(written));
+    return append(request.pass(), value);
+  }
+
+  /**
+   * Appends a record. Blocks. Does not retry a write whose outcome is unknown.
+   *
+   * @throws HttpProblem when it fails
+   */
+  private WebResponse append(Pass pass, byte[] record) {
+    if (!enter()) {
+      throw HttpProblem.overloaded(429, "too many records wait to be appended");
+    }
+    try {
+      for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+        long id = nextNumber(pass);
+        if (put(pass, id, record) instanceof KvAnswer.Written written) {
+          ObjectNode json = JsonBody.object().put("success", true).put("entryId", id);
+          json.put("leader", calls.leaderOf(written.group()));
+          return WebResponse.json(200, json).meta(calls.meta(written));
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+    throw HttpProblem.overloaded(
+        429, "the next " + MAX_ATTEMPTS + " records were written by others; try again");
+  }
+
+  private boolean enter() {
+    try {
+      return lock.tryLock(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private long nextNumber(Pass pass) {
+    KvAnswer answer = add(pass, 1, 1, Long.MAX_VALUE);
+    if (answer instanceof KvAnswer.Added added) {
+      return added.sum();
+    }
+    throw calls.problem(answer);
+  }
+
+  private KvAnswer put(Pass pass, long id, byte[] record) {
+    try {
+      return calls.execute(
+          pass, new KvRequest.Put(key(id), record, Precondition.ABSENT, 0), CallOptions.DEFAULT);
+    } catch (HttpProblem e) {
+      if (e.outcome() == OutcomeCode.NOT_APPLIED) {
+        giveBack(pass, id);
+      }
+      throw e;
+    }
+  }
+
+  /** Takes effect only while the number is the last one. */
+  private void giveBack(Pass pass, long id) {
+    try {
+      add(pass, -1, id - 1, id - 1);
+    } catch (HttpProblem e) {
+      LOG.info("event=record-number-unused number={} reason={}", id, e.getMessage());
+    }
+  }
+
+  private KvAnswer add(Pass pass, long delta, long min, long max) {
+    return calls.execute(pass, new KvRequest.Add(LAST, delta, min, max, 0), CallOptions.DEFAULT);
+  }
+
+  private static byte[] key(long id) {
+    return ("records/" + String.format(Locale.ROOT, "%020d", id))
+        .getBytes(StandardCharsets.US_ASCII);
   }
 }

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,11 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Admission implements ServerInterceptor {
   /** The pass of the current call. The interceptor closes it. */
-  public static final Context.Key<Pass> PASS = Context.key("flotilla-pass");
+  static final Context.Key<Pass> PASS = Context.key("flotilla-pass");
 
-  /** Set for calls of the balancer itself, which need no pass. */
-  public static final Context.Key<Boolean> OWN_CALL =
-      Context.keyWithDefault("flotilla-own-call", false);
+  /** Whether the call fails while there is no leader, so that its client tries another address. */
+  static final Context.Key<Boolean> NEEDS_LEADER = Context.keyWithDefault("hasleader", false);
 
   public static final Status REFUSED =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
@@ -52,6 +52,9 @@ public final class Admission implements ServerInterceptor {
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> HAS_LEADER =
+      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Set<String> WAITING =
       Set.of(
@@ -72,6 +75,12 @@ public final class Admission implements ServerInterceptor {
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     AccessRules rules = gate.access().rules();
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    // A port with TLS requires a certificate. With access enabled, it also takes a token.
+    if (rules.isOpen() && !CertificateCheck.isCaller(session)) {
+      String advice = "show a client certificate, as with --cert and --key";
+      return refuse(call, Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException());
+    }
     Level needed = MethodLevels.of(call.getMethodDescriptor());
     if (!rules.isKnown() && needed != Level.ANYONE) {
       return refuse(call, EtcdErrors.noLeader());
@@ -80,9 +89,7 @@ public final class Admission implements ServerInterceptor {
     Optional<Principal> principal =
         token != null
             ? gate.access().identify(rules, token)
-            : Optional.ofNullable(
-                CertificateCheck.principal(
-                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
+            : Optional.ofNullable(CertificateCheck.principal(session));
     Caller caller = gate.connect(name(call), principal.orElse(null));
     StatusRuntimeException refusal = null;
     if (token != null && principal.isEmpty()) {
@@ -110,8 +117,8 @@ public final class Admission implements ServerInterceptor {
           gate.disconnect(caller);
         };
     try {
-      ServerCall.Listener<Q> service =
-          Contexts.interceptCall(Context.current().withValue(PASS, pass), call, headers, next);
+      Context context = context(Context.current(), pass, headers.get(HAS_LEADER));
+      ServerCall.Listener<Q> service = Contexts.interceptCall(context, call, headers, next);
       boolean oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
       return new Admitted<>(
           service,
@@ -123,6 +130,12 @@ public final class Admission implements ServerInterceptor {
       end.run(); // gRPC ends the call, and there is no listener to tell
       throw e;
     }
+  }
+
+  /** The context of an admitted call with this value of the header {@code hasleader}. */
+  public static Context context(Context parent, Pass pass, @Nullable String hasLeader) {
+    Context admitted = parent.withValue(PASS, pass);
+    return "true".equals(hasLeader) ? admitted.withValue(NEEDS_LEADER, true) : admitted;
   }
 
   private static <Q> ServerCall.Listener<Q> refuse(

@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import dev.flotilla.balancer.access.AccessChangeException;
 import dev.flotilla.balancer.access.AccessChangeException.Reason;
 import dev.flotilla.balancer.access.AccessChanges;
@@ -52,9 +54,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -75,50 +75,38 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
     if (access.rules().isOpen()) {
-      UnaryResponse.fail(
-          EtcdErrors.error(Status.FAILED_PRECONDITION, "authentication is not enabled"), client);
+      client.onError(EtcdErrors.error(Status.FAILED_PRECONDITION, "authentication is not enabled"));
       return;
     }
     Pass pass = EtcdCall.current().pass();
     send(
         access
             .logIn(request.getName(), request.getPassword())
-            .thenApply(token ->
-                token.orElseThrow(() -> {
-                  if (pass != null) {
-                    // Whoever has not logged in may send megabytes.
-                    pass.recordRefusedLogIn(
-                        "wrong password for " + JsonBody.shortened(request.getName()));
-                  }
-                  return EtcdErrors.error(
-                      Status.INVALID_ARGUMENT,
-                      "authentication failed, invalid user ID or password");
-                })),
-        (token, header) ->
-            AuthenticateResponse.newBuilder().setHeader(header).setToken(token).build(),
+            .thenApply(token -> {
+              if (token.isPresent()) {
+                return AuthenticateResponse.newBuilder().setToken(token.get()).build();
+              }
+              // Whoever has not logged in may send megabytes.
+              String name = JsonBody.shortened(request.getName());
+              pass.audit().logInRefused(pass.caller(), "wrong password for " + name);
+              throw EtcdErrors.error(
+                  Status.INVALID_ARGUMENT, "authentication failed, invalid user ID or password");
+            }),
         client);
   }
 
   @Override
   public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> client) {
-    change(
-        "enable",
-        AccessChanges.enable(),
-        header -> AuthEnableResponse.newBuilder().setHeader(header).build(),
-        client);
+    change("enable", AccessChanges.enable(), AuthEnableResponse.getDefaultInstance(), client);
   }
 
   @Override
   public void authDisable(AuthDisableRequest request, StreamObserver<AuthDisableResponse> client) {
     if (access.rules().isOpen()) {
-      read(header -> AuthDisableResponse.newBuilder().setHeader(header).build(), client);
+      read(_ -> AuthDisableResponse.getDefaultInstance(), client);
       return;
     }
-    change(
-        "disable",
-        AccessChanges.disable(),
-        header -> AuthDisableResponse.newBuilder().setHeader(header).build(),
-        client);
+    change("disable", AccessChanges.disable(), AuthDisableResponse.getDefaultInstance(), client);
   }
 
   // ---- users ----
@@ -126,18 +114,21 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
   @Override
   public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> client) {
     AuthUserListResponse.Builder users = AuthUserListResponse.newBuilder();
-    table().getUsersList().stream().map(User::getName).sorted().forEach(users::addUsers);
-    read(header -> users.setHeader(header).build(), client);
+    access.rules().table().getUsersList().stream()
+        .map(User::getName)
+        .sorted()
+        .forEach(users::addUsers);
+    read(_ -> users.build(), client);
   }
 
   @Override
   public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> client) {
-    answer(
-        () -> AccessChanges.user(table(), request.getName(), Reason.NO_SUCH_USER),
-        (user, header) ->
+    read(
+        table ->
             AuthUserGetResponse.newBuilder()
-                .setHeader(header)
-                .addAllRoles(user.getRolesList())
+                .addAllRoles(
+                    AccessChanges.user(table, request.getName(), Reason.NO_SUCH_USER)
+                        .getRolesList())
                 .build(),
         client);
   }
@@ -157,7 +148,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
           return AccessChanges.addUser(
               (hash.getIterations() == 0 ? user : user.setPassword(hash)).build());
         }),
-        header -> AuthUserAddResponse.newBuilder().setHeader(header).build(),
+        AuthUserAddResponse.getDefaultInstance(),
         client);
   }
 
@@ -167,7 +158,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
     change(
         "remove-user " + request.getName(),
         AccessChanges.removeUser(request.getName()),
-        header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build(),
+        AuthUserDeleteResponse.getDefaultInstance(),
         client);
   }
 
@@ -180,7 +171,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
         access
             .hash(request.getPassword())
             .thenApply(hash -> AccessChanges.setPassword(request.getName(), hash)),
-        header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build(),
+        AuthUserChangePasswordResponse.getDefaultInstance(),
         client);
   }
 
@@ -190,7 +181,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
     change(
         "grant-role " + request.getUser() + " " + request.getRole(),
         AccessChanges.grantRole(request.getUser(), request.getRole()),
-        header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build(),
+        AuthUserGrantRoleResponse.getDefaultInstance(),
         client);
   }
 
@@ -200,7 +191,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
     change(
         "revoke-role " + request.getName() + " " + request.getRole(),
         AccessChanges.revokeRole(request.getName(), request.getRole()),
-        header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build(),
+        AuthUserRevokeRoleResponse.getDefaultInstance(),
         client);
   }
 
@@ -209,16 +200,19 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
   @Override
   public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> client) {
     AuthRoleListResponse.Builder roles = AuthRoleListResponse.newBuilder();
-    table().getRolesList().stream().map(Role::getName).sorted().forEach(roles::addRoles);
-    read(header -> roles.setHeader(header).build(), client);
+    access.rules().table().getRolesList().stream()
+        .map(Role::getName)
+        .sorted()
+        .forEach(roles::addRoles);
+    read(_ -> roles.build(), client);
   }
 
   @Override
   public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> client) {
-    answer(
-        () -> AccessChanges.role(table(), request.getRole()),
-        (role, header) -> {
-          AuthRoleGetResponse.Builder response = AuthRoleGetResponse.newBuilder().setHeader(header);
+    read(
+        table -> {
+          Role role = AccessChanges.role(table, request.getRole());
+          AuthRoleGetResponse.Builder response = AuthRoleGetResponse.newBuilder();
           role.getGrantsList().forEach(grant -> response.addPerm(permission(grant)));
           return response.build();
         },
@@ -230,7 +224,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
     change(
         "add-role " + request.getName(),
         AccessChanges.addRole(request.getName()),
-        header -> AuthRoleAddResponse.newBuilder().setHeader(header).build(),
+        AuthRoleAddResponse.getDefaultInstance(),
         client);
   }
 
@@ -240,7 +234,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
     change(
         "remove-role " + request.getRole(),
         AccessChanges.removeRole(request.getRole()),
-        header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build(),
+        AuthRoleDeleteResponse.getDefaultInstance(),
         client);
   }
 
@@ -255,7 +249,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
             : _ -> {
               throw new AccessChangeException(Reason.PERMISSION_NOT_GIVEN);
             },
-        header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build(),
+        AuthRoleGrantPermissionResponse.getDefaultInstance(),
         client);
   }
 
@@ -266,7 +260,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
     change(
         "revoke " + request.getRole(),
         AccessChanges.revoke(request.getRole(), request.getKey(), request.getRangeEnd()),
-        header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build(),
+        AuthRoleRevokePermissionResponse.getDefaultInstance(),
         client);
   }
 
@@ -293,69 +287,55 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
 
   // ---- answers ----
 
-  private AccessTable table() {
-    return access.rules().table();
+  /** Answers from the rules that this balancer knows. */
+  private <A extends Message> void read(
+      Function<AccessTable, A> response, StreamObserver<A> client) {
+    send(CompletableFuture.completedFuture(access.rules().table()).thenApply(response), client);
   }
 
-  private <A> void read(Function<ResponseHeader, A> response, StreamObserver<A> client) {
-    answer(() -> true, (_, header) -> response.apply(header), client);
-  }
-
-  private <T, A> void answer(
-      Supplier<T> value, BiFunction<T, ResponseHeader, A> response, StreamObserver<A> client) {
-    try {
-      send(CompletableFuture.completedFuture(value.get()), response, client);
-    } catch (AccessChangeException e) {
-      UnaryResponse.fail(error(e), client);
-    }
-  }
-
-  private <A> void change(
-      String text,
-      UnaryOperator<AccessTable> change,
-      Function<ResponseHeader, A> response,
-      StreamObserver<A> client) {
+  private <A extends Message> void change(
+      String text, UnaryOperator<AccessTable> change, A response, StreamObserver<A> client) {
     change(text, CompletableFuture.completedFuture(change), response, client);
   }
 
-  private <A> void change(
+  private <A extends Message> void change(
       String text,
       CompletableFuture<UnaryOperator<AccessTable>> change,
-      Function<ResponseHeader, A> response,
+      A response,
       StreamObserver<A> client) {
     Pass pass = EtcdCall.current().pass();
-    if (pass != null && pass.mustNotAdminister()) {
-      UnaryResponse.fail(
-          EtcdErrors.error(Status.UNAVAILABLE, "the audit log cannot be written"), client);
+    if (pass.audit().refuses()) {
+      client.onError(EtcdErrors.error(Status.UNAVAILABLE, "the audit log cannot be written"));
       return;
     }
     send(
         change
             .thenCompose(access::change)
             .whenComplete((_, error) -> {
-              if (pass != null) {
-                pass.recordAdmin(
-                    "access " + text,
-                    error == null ? "done" : String.valueOf(error(error).getMessage()));
-              }
-            }),
-        (_, header) -> response.apply(header),
+              String result = error == null ? "done" : String.valueOf(error(error).getMessage());
+              pass.audit().admin(pass.caller(), "access " + text, result);
+            })
+            .thenApply(_ -> response),
         client);
   }
 
-  private <T, A> void send(
-      CompletableFuture<T> value,
-      BiFunction<T, ResponseHeader, A> response,
-      StreamObserver<A> client) {
+  /** Adds the header, which every response of this service has. */
+  private <A extends Message> void send(CompletableFuture<A> response, StreamObserver<A> client) {
     EtcdCall call = EtcdCall.current();
     UnaryResponse.send(
-        value
+        response
             .exceptionallyCompose(error -> CompletableFuture.failedFuture(error(error)))
             .thenCompose(result ->
                 store
                     .state(call.options())
-                    .thenApply(state -> response.apply(result, store.header(state)))),
+                    .thenApply(state -> withHeader(result, store.header(state)))),
         client);
+  }
+
+  @SuppressWarnings("unchecked") // a builder builds what it was made from
+  private static <A extends Message> A withHeader(A response, ResponseHeader header) {
+    FieldDescriptor field = response.getDescriptorForType().findFieldByName("header");
+    return (A) response.toBuilder().setField(field, header).build();
   }
 
   private static StatusRuntimeException error(Throwable error) {

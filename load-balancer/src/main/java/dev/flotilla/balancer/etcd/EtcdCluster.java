@@ -49,7 +49,7 @@ final class EtcdCluster extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> client) {
-    UnaryResponse.fail(EtcdErrors.unsupported(UNSUPPORTED), client);
+    client.onError(EtcdErrors.unsupported(UNSUPPORTED));
   }
 
   @Override
@@ -71,10 +71,9 @@ final class EtcdCluster extends ClusterGrpc.ClusterImplBase {
   }
 
   private void refuse(long member, StreamObserver<?> client) {
-    UnaryResponse.fail(
+    client.onError(
         member == identity.memberId()
             ? EtcdErrors.unsupported(UNSUPPORTED)
-            : EtcdErrors.memberNotFound(),
-        client);
+            : EtcdErrors.memberNotFound());
   }
 }

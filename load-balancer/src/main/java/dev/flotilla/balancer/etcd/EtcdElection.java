@@ -13,7 +13,6 @@ import dev.flotilla.proto.etcd.v3.ResignRequest;
 import dev.flotilla.proto.etcd.v3.ResignResponse;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
@@ -32,7 +31,7 @@ final class EtcdElection extends ElectionGrpc.ElectionImplBase {
     new LockWaiter<>(
         queues,
         EtcdCall.current(),
-        (ServerCallStreamObserver<CampaignResponse>) client,
+        client,
         request.getName(),
         request.getValue(),
         request.getLease(),
@@ -112,10 +111,6 @@ final class EtcdElection extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> client) {
-    new LeaderObserver(
-        queues,
-        EtcdCall.current(),
-        request.getName(),
-        (ServerCallStreamObserver<LeaderResponse>) client);
+    new LeaderObserver(queues.calls, request.getName(), client);
   }
 }

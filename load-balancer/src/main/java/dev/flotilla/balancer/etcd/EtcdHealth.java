@@ -14,8 +14,7 @@ final class EtcdHealth extends HealthGrpc.HealthImplBase {
     if (request.getService().isEmpty()) {
       UnaryResponse.send(status(ServingStatus.SERVING), client);
     } else {
-      UnaryResponse.fail(
-          Status.NOT_FOUND.withDescription("unknown service").asRuntimeException(), client);
+      client.onError(Status.NOT_FOUND.withDescription("unknown service").asRuntimeException());
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
 import dev.flotilla.proto.etcd.v3.LeaseGrantResponse;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
@@ -22,10 +21,8 @@ import dev.flotilla.proto.mvcc.v1.LeasePage;
 import dev.flotilla.proto.mvcc.v1.ListLeases;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /** Leases. */
 final class EtcdLease extends LeaseGrpc.LeaseImplBase {
@@ -34,14 +31,12 @@ final class EtcdLease extends LeaseGrpc.LeaseImplBase {
 
   private final EtcdStore store;
   private final OpenCalls calls;
-  private final Executor loop;
   private final LeaseRenewals renewals;
 
-  EtcdLease(EtcdStore store, EventFeed feed, OpenCalls calls, Executor loop) {
-    this.store = store;
+  EtcdLease(OpenCalls calls) {
+    this.store = calls.store;
     this.calls = calls;
-    this.loop = loop;
-    this.renewals = new LeaseRenewals(store, loop, feed::later);
+    this.renewals = new LeaseRenewals(store, calls.loop);
   }
 
   @Override
@@ -75,12 +70,7 @@ final class EtcdLease extends LeaseGrpc.LeaseImplBase {
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> client) {
-    return new KeepAliveStream(
-        renewals,
-        calls,
-        loop,
-        EtcdCall.current(),
-        (ServerCallStreamObserver<LeaseKeepAliveResponse>) client);
+    return new KeepAliveStream(renewals, calls, client);
   }
 
   @Override
@@ -94,7 +84,7 @@ final class EtcdLease extends LeaseGrpc.LeaseImplBase {
                 ByteString.EMPTY,
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID()))
             .thenApply(found -> {
-              call.requireLeased(found.getKeysList(), call::mayRead);
+              call.requireLeased(found.getKeysList(), call.pass()::mayRead);
               return found.build();
             }),
         client);

@@ -7,7 +7,6 @@ import dev.flotilla.proto.etcd.v3.LockResponse;
 import dev.flotilla.proto.etcd.v3.UnlockRequest;
 import dev.flotilla.proto.etcd.v3.UnlockResponse;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /** Locks. */
@@ -23,7 +22,7 @@ final class EtcdLock extends LockGrpc.LockImplBase {
     new LockWaiter<>(
         queues,
         EtcdCall.current(),
-        (ServerCallStreamObserver<LockResponse>) client,
+        client,
         request.getName(),
         ByteString.EMPTY,
         request.getLease(),

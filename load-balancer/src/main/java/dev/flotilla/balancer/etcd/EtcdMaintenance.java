@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.AlarmRequest;
 import dev.flotilla.proto.etcd.v3.AlarmResponse;
@@ -19,6 +20,7 @@ import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.mvcc.v1.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** The state of the store, for people and their tools. */
 final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
@@ -28,22 +30,23 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
     this.store = store;
   }
 
-  /** Without a leader, it is the state that some replica has, with an error in the answer. */
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> client) {
-    EtcdCall call = EtcdCall.current();
-    UnaryResponse.send(
-        store
-            .state(call.options())
-            .thenApply(state -> status(state).setLeader(store.identity().memberId()).build())
-            .exceptionallyCompose(error ->
-                store
-                    .staleState(call.options())
-                    .thenApply(state ->
-                        status(state)
-                            .addErrors(String.valueOf(EtcdErrors.statusOf(error).getDescription()))
-                            .build())),
-        client);
+    UnaryResponse.send(readStatus(EtcdCall.current()::options), client);
+  }
+
+  /** Without a leader, it is the state that some replica has, with an error in the answer. */
+  CompletableFuture<StatusResponse> readStatus(Supplier<CallOptions> options) {
+    return store
+        .state(options.get())
+        .thenApply(state -> status(state).setLeader(store.identity().memberId()).build())
+        .exceptionallyCompose(error ->
+            store
+                .staleState(options.get())
+                .thenApply(state ->
+                    status(state)
+                        .addErrors(String.valueOf(EtcdErrors.statusOf(error).getDescription()))
+                        .build()));
   }
 
   private StatusResponse.Builder status(MvccAnswer.Read state) {
@@ -63,7 +66,7 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
-      UnaryResponse.fail(EtcdErrors.unsupported("this store has no alarms"), client);
+      client.onError(EtcdErrors.unsupported("this store has no alarms"));
     } else {
       UnaryResponse.send(AlarmResponse.getDefaultInstance(), client);
     }
@@ -92,25 +95,22 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
     UnaryResponse.send(
         store
             .state(EtcdCall.current().options())
-            .thenCompose(state -> {
+            .thenApply(state -> {
               long newest = state.result().getRevision();
               long wanted = request.getRevision();
               if (wanted > newest) {
-                return CompletableFuture.failedFuture(
-                    EtcdErrors.of(Status.STATUS_FUTURE_REVISION, ""));
+                throw EtcdErrors.of(Status.STATUS_FUTURE_REVISION, "");
               }
               if (wanted > 0 && wanted < newest) {
-                return CompletableFuture.failedFuture(
-                    wanted < state.result().getCompactRevision()
-                        ? EtcdErrors.compacted()
-                        : EtcdErrors.unsupported("only the newest revision has a hash"));
+                throw wanted < state.result().getCompactRevision()
+                    ? EtcdErrors.compacted()
+                    : EtcdErrors.unsupported("only the newest revision has a hash");
               }
-              return CompletableFuture.completedFuture(
-                  HashKVResponse.newBuilder()
-                      .setHeader(store.header(state))
-                      .setHash(hash(state))
-                      .setCompactRevision(state.result().getCompactRevision())
-                      .build());
+              return HashKVResponse.newBuilder()
+                  .setHeader(store.header(state))
+                  .setHash(hash(state))
+                  .setCompactRevision(state.result().getCompactRevision())
+                  .build();
             }),
         client);
   }
@@ -124,15 +124,14 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
   /** etcd sends its own database file, which only an etcd can restore. */
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> client) {
-    UnaryResponse.fail(EtcdErrors.unsupported("this store has no etcd database file"), client);
+    client.onError(EtcdErrors.unsupported("this store has no etcd database file"));
   }
 
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> client) {
-    UnaryResponse.fail(
+    client.onError(
         request.getTargetID() == store.identity().memberId()
             ? EtcdErrors.unsupported("leadership is moved with the flotilla command")
-            : EtcdErrors.memberNotFound(),
-        client);
+            : EtcdErrors.memberNotFound());
   }
 }

@@ -1,18 +1,30 @@
 package dev.flotilla.balancer.etcd;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
-import dev.flotilla.balancer.watch.EventFeed;
+import dev.flotilla.balancer.watch.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
+import dev.flotilla.net.ReplyBudget;
+import dev.flotilla.proto.etcd.v3.StatusResponse;
+import dev.flotilla.proto.etcd.v3.WatchGrpc;
+import dev.flotilla.proto.etcd.v3.WatchRequest;
+import dev.flotilla.proto.etcd.v3.WatchResponse;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** etcd's gRPC services over one group with an ordered keyspace. */
 public final class EtcdServices implements AutoCloseable {
@@ -25,7 +37,7 @@ public final class EtcdServices implements AutoCloseable {
   /** How long the keys of waiting calls may take to leave their queues. */
   private static final int CLOSE_SECONDS = 1;
 
-  private final Executor loop;
+  private final EtcdMaintenance maintenance;
   private final OpenCalls calls;
   private final LockQueues queues;
   private final List<ServerServiceDefinition> definitions;
@@ -48,25 +60,44 @@ public final class EtcdServices implements AutoCloseable {
       Executor loop,
       Network network) {
     EtcdStore store = new EtcdStore(service, group, EtcdIdentity.of(clusterId, group, clientUrl));
-    EventFeed feed = new EventFeed(store, environment, loop);
-    this.loop = loop;
-    this.calls = new OpenCalls(store, environment, loop);
-    this.queues = new LockQueues(store, feed, calls, loop, environment);
+    this.calls = new OpenCalls(store, new TaskLoop(loop, environment));
+    this.queues = new LockQueues(calls);
+    this.maintenance = new EtcdMaintenance(store);
     definitions =
-        List.<BindableService>of(
-                new EtcdKv(store, feed),
-                new EtcdWatch(store, feed, calls, loop, network),
-                new EtcdLease(store, feed, calls, loop),
+        Stream.<BindableService>of(
+                new EtcdKv(store, calls.feed),
+                watches(calls, network),
+                new EtcdLease(calls),
                 new EtcdLock(queues),
                 new EtcdElection(queues),
                 new EtcdCluster(store.identity()),
-                new EtcdMaintenance(store),
+                maintenance,
                 new EtcdAuth(store, access),
                 new EtcdHealth())
-            .stream()
-            .map(
-                each -> ServerInterceptors.intercept(each, new NeedsLeader(), new CallAttributes()))
+            .map(each -> ServerInterceptors.intercept(each, new CallAttributes()))
             .toList();
+  }
+
+  private static BindableService watches(OpenCalls calls, Network network) {
+    return new WatchGrpc.WatchImplBase() {
+      @Override
+      public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> client) {
+        Attributes connection = CallAttributes.current();
+        ReplyBudget.Account unread = network.replies().open(() -> network.disconnect(connection));
+        return new WatchStream(calls, EtcdCall.current(), client, unread);
+      }
+    };
+  }
+
+  /** Whether a linearizable read of a key succeeds. */
+  public CompletableFuture<Boolean> isHealthy() {
+    RangeRequest.Builder key = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health"));
+    Query query = Query.newBuilder().setRange(key.setKeysOnly(true)).build();
+    return calls.store.read(query, CallOptions.DEFAULT).handle((_, failure) -> failure == null);
+  }
+
+  public CompletableFuture<StatusResponse> status() {
+    return maintenance.readStatus(() -> CallOptions.DEFAULT);
   }
 
   public List<ServerServiceDefinition> definitions() {
@@ -79,8 +110,8 @@ public final class EtcdServices implements AutoCloseable {
    */
   @Override
   public void close() {
-    CompletableFuture.runAsync(calls::close, loop)
-        .thenComposeAsync(_ -> queues.removals(), loop)
+    CompletableFuture.runAsync(calls::close, calls.loop)
+        .thenComposeAsync(_ -> queues.removals(), calls.loop)
         .completeOnTimeout(null, CLOSE_SECONDS, TimeUnit.SECONDS)
         .join();
   }

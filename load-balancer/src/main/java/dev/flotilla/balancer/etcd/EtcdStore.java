@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.watch.EventSource;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest.Consistency;
@@ -21,26 +20,15 @@ import java.util.concurrent.CompletableFuture;
  * <p>Whatever a client wants is executed with its {@link EtcdCall}, and only if the client has the
  * rights. The methods with {@link CallOptions} are for the balancer's own requests.
  */
-final class EtcdStore implements EventSource {
+record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
+  /** Requests above this size are refused, as by etcd. */
+  static final int MAX_REQUEST_BYTES = 3 << 19;
+
   private static final Query STATE =
       Query.newBuilder().setState(GetState.getDefaultInstance()).build();
 
-  private final MvccService service;
-  private final int group;
-  private final EtcdIdentity identity;
-
-  EtcdStore(MvccService service, int group, EtcdIdentity identity) {
-    this.service = service;
-    this.group = group;
-    this.identity = identity;
-  }
-
-  EtcdIdentity identity() {
-    return identity;
-  }
-
   CompletableFuture<MvccAnswer.Executed> execute(Command command, CallOptions options) {
-    if (command.getSerializedSize() > EtcdLimits.MAX_REQUEST_BYTES) {
+    if (command.getSerializedSize() > MAX_REQUEST_BYTES) {
       return CompletableFuture.failedFuture(EtcdErrors.requestTooLarge());
     }
     return service
@@ -73,7 +61,7 @@ final class EtcdStore implements EventSource {
 
   /** Completes when the client may execute the command. Nothing has been written if it fails. */
   CompletableFuture<?> authorise(Command command, EtcdCall call) {
-    KvAnswer.Failed refused = call.decide(new MvccRequest.Execute(group, command));
+    KvAnswer.Failed refused = call.pass().decide(new MvccRequest.Execute(group, command));
     return refused == null
         ? LeaseRights.check(this, call, command)
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
@@ -89,38 +77,24 @@ final class EtcdStore implements EventSource {
   }
 
   CompletableFuture<MvccAnswer.Read> read(MvccRequest.Read request, EtcdCall call) {
-    KvAnswer.Failed refused = call.decide(request);
+    KvAnswer.Failed refused = call.pass().decide(request);
     return refused == null
         ? read(request, call.options())
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
   }
 
   private CompletableFuture<MvccAnswer.Read> read(MvccRequest.Read request, CallOptions options) {
-    return ask(request, options)
-        .thenApply(answer -> {
-          if (answer.result().getStatus() != Status.STATUS_OK) {
-            throw EtcdErrors.of(answer.result().getStatus(), answer.result().getMessage());
-          }
-          return answer;
-        });
-  }
-
-  @Override
-  public CompletableFuture<MvccAnswer.Read> ask(MvccRequest.Read request, CallOptions options) {
     return service
         .execute(request, options)
         .thenApply(answer ->
             switch (answer) {
-              case MvccAnswer.Read read -> read;
+              case MvccAnswer.Read read when read.result().getStatus() == Status.STATUS_OK -> read;
+              case MvccAnswer.Read read ->
+                  throw EtcdErrors.of(read.result().getStatus(), read.result().getMessage());
               case KvAnswer.Failed failed -> throw EtcdErrors.ofQuery(failed);
               case MvccAnswer.Executed _ ->
                   throw new IllegalStateException("a query is no command");
             });
-  }
-
-  @Override
-  public int group() {
-    return group;
   }
 
   /** Reads the newest revision, and what else the store says of itself. */

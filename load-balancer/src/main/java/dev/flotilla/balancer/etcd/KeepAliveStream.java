@@ -3,43 +3,32 @@ package dev.flotilla.balancer.etcd;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.Executor;
 
 /**
  * One client's stream of renewals, often of all its leases. Everything happens on the loop, and
  * answers have the order of the requests.
  */
-final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, OpenCalls.OpenCall {
+final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
+    implements StreamObserver<LeaseKeepAliveRequest> {
+  /** Renewals that one stream may have without an answer. */
+  private static final int MAX_STREAM_RENEWALS = 1_000;
+
   private final LeaseRenewals renewals;
-  private final OpenCalls calls;
-  private final Executor loop;
-  private final EtcdCall call;
-  private final ServerCallStreamObserver<LeaseKeepAliveResponse> client;
   private int unanswered;
 
   /** Requests that the client may send once it has read more answers. */
   private int withheld;
 
   private boolean halfClosed;
-  private boolean ended;
 
   KeepAliveStream(
-      LeaseRenewals renewals,
-      OpenCalls calls,
-      Executor loop,
-      EtcdCall call,
-      ServerCallStreamObserver<LeaseKeepAliveResponse> client) {
+      LeaseRenewals renewals, OpenCalls calls, StreamObserver<LeaseKeepAliveResponse> observer) {
+    super(calls, EtcdCall.current(), observer);
     this.renewals = renewals;
-    this.calls = calls;
-    this.loop = loop;
-    this.call = call;
-    this.client = client;
     client.setOnReadyHandler(() -> loop.execute(this::allowWithheld));
-    client.setOnCancelHandler(() -> loop.execute(this::end));
     client.disableAutoRequest();
-    client.request(EtcdLimits.MAX_STREAM_RENEWALS);
+    client.request(MAX_STREAM_RENEWALS);
     loop.execute(() -> calls.add(this));
   }
 
@@ -47,7 +36,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, Op
   public void onNext(LeaseKeepAliveRequest request) {
     long lease = request.getID();
     loop.execute(() -> {
-      if (!ended && !call.isUser()) {
+      if (!ended && !call.pass().isUser()) {
         fail(EtcdErrors.invalidToken().getStatus());
       } else if (!ended) {
         unanswered++;
@@ -103,22 +92,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest>, Op
 
   /** A renewal fails by itself when there is no leader. */
   @Override
-  public boolean needsLeader() {
+  boolean needsLeader() {
     return false;
   }
 
   /** Clients connect again after this code only, and then go on renewing. */
   @Override
-  public void fail(Status reason) {
-    if (!ended) {
-      end();
-      client.onError(
-          Status.UNAVAILABLE.withDescription(reason.getDescription()).asRuntimeException());
-    }
-  }
-
-  private void end() {
-    ended = true;
-    calls.remove(this);
+  void fail(Status reason) {
+    super.fail(Status.UNAVAILABLE.withDescription(reason.getDescription()));
   }
 }

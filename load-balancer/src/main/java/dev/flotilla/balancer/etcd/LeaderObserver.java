@@ -11,7 +11,7 @@ import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,33 +20,21 @@ import org.jspecify.annotations.Nullable;
  * leader's key. When that goes, it looks up who was the oldest at that revision, so it misses
  * nobody. Everything happens on the loop.
  */
-final class LeaderObserver implements OpenCalls.OpenCall {
-  private final LockQueues queues;
-  private final EtcdCall call;
+final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;
-  private final ServerCallStreamObserver<LeaderResponse> client;
   private @Nullable Watcher watcher;
-  private boolean ended;
 
-  /** Made while the call is received. */
-  LeaderObserver(
-      LockQueues queues,
-      EtcdCall call,
-      ByteString name,
-      ServerCallStreamObserver<LeaderResponse> client) {
-    this.queues = queues;
-    this.call = call;
+  LeaderObserver(OpenCalls calls, ByteString name, StreamObserver<LeaderResponse> observer) {
+    super(calls, EtcdCall.current(), observer);
     this.name = name;
-    this.client = client;
-    client.setOnCancelHandler(() -> queues.loop.execute(this::end));
     client.setOnReadyHandler(() ->
-        queues.loop.execute(() -> {
+        loop.execute(() -> {
           if (watcher != null) {
-            queues.feed.resume(watcher);
+            feed.resume(watcher);
           }
         }));
-    queues.loop.execute(() -> {
-      queues.calls.add(this);
+    loop.execute(() -> {
+      calls.add(this);
       lookUp(0);
     });
   }
@@ -57,14 +45,13 @@ final class LeaderObserver implements OpenCalls.OpenCall {
   private void lookUp(long revision) {
     RangeRequest oldest = QueueRequests.oldest(name).setRevision(revision).build();
     // The state comes first: nothing before its revision can be missing in the range.
-    queues
-        .store
+    store
         .state(call.options())
         .thenCompose(now ->
-            RangeCall.read(queues.store, call, oldest)
-                .thenAccept(range -> queues.loop.execute(() -> follow(range, revision, now))))
+            RangeCall.read(store, call, oldest)
+                .thenAccept(range -> loop.execute(() -> follow(range, revision, now))))
         .exceptionally(error -> {
-          queues.loop.execute(() -> recover(EtcdErrors.statusOf(error), revision));
+          loop.execute(() -> recover(EtcdErrors.statusOf(error), revision));
           return null;
         });
   }
@@ -74,13 +61,11 @@ final class LeaderObserver implements OpenCalls.OpenCall {
       return;
     }
     long seen = revision == 0 ? range.getHeader().getRevision() : revision;
-    KeyInterval watched =
-        KeyInterval.of(
-            QueueRequests.prefix(name), KeyInterval.afterPrefix(QueueRequests.prefix(name)));
+    KeyInterval watched = KeyInterval.ofPrefix(QueueRequests.prefix(name));
     if (range.getKvsCount() > 0) {
       KeyValue leader = range.getKvs(0);
       send(leader, range.getHeader().toBuilder().setRevision(seen).build());
-      watched = KeyInterval.of(leader.getKey(), ByteString.EMPTY);
+      watched = KeyInterval.ofKey(leader.getKey());
     }
     watch(watched, range.getKvsCount() > 0, seen + 1, now);
   }
@@ -100,12 +85,14 @@ final class LeaderObserver implements OpenCalls.OpenCall {
           protected boolean take(List<Event> events, long upTo) {
             for (Event event : events) {
               long revision = event.getKv().getModRevision();
-              if (!led || event.getType() == Event.EventType.DELETE || !call.mayRead(interval)) {
+              if (!led
+                  || event.getType() == Event.EventType.DELETE
+                  || !call.pass().mayRead(interval)) {
                 stopWatching();
                 lookUp(revision);
                 return true;
               }
-              send(event.getKv(), queues.store.header(queues.feed.term(), revision));
+              send(event.getKv(), store.header(feed.term(), revision));
             }
             return true;
           }
@@ -121,7 +108,7 @@ final class LeaderObserver implements OpenCalls.OpenCall {
           }
         };
     watcher = next;
-    queues.feed.add(next, now);
+    feed.add(next, now);
   }
 
   private void send(KeyValue leader, ResponseHeader header) {
@@ -138,7 +125,7 @@ final class LeaderObserver implements OpenCalls.OpenCall {
         if (call.needsLeader()) {
           fail(error);
         } else {
-          queues.later(() -> lookUp(revision));
+          loop.after(LockQueues.RETRY_NANOS, () -> lookUp(revision));
         }
       }
       default -> fail(EtcdErrors.ofLock(error.asRuntimeException(), call).getStatus());
@@ -146,27 +133,13 @@ final class LeaderObserver implements OpenCalls.OpenCall {
   }
 
   @Override
-  public boolean needsLeader() {
-    return call.needsLeader();
-  }
-
-  @Override
-  public void fail(Status reason) {
-    if (!ended) {
-      end();
-      client.onError(reason.asRuntimeException());
-    }
-  }
-
-  private void end() {
-    ended = true;
-    queues.calls.remove(this);
+  void release() {
     stopWatching();
   }
 
   private void stopWatching() {
     if (watcher != null) {
-      queues.feed.remove(watcher);
+      feed.remove(watcher);
       watcher = null;
     }
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.watch.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
@@ -11,8 +12,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,22 +22,20 @@ final class LeaseRenewals {
   /** Attempts of a command that the group has no room for; 50 ms apart. */
   private static final int MAX_ATTEMPTS = 20;
 
+  /** Leases that one command renews. */
+  private static final int MAX_RENEWALS = 10_000;
+
   private record Renewal(long lease, CompletableFuture<LeaseKeepAliveResponse> answer) {}
 
   private final EtcdStore store;
-  private final Executor loop;
-  private final Consumer<Runnable> later;
+  private final TaskLoop loop;
   private final Deque<Renewal> waiting = new ArrayDeque<>();
   private boolean underWay;
   private int attempts;
 
-  /**
-   * @param later runs a task on the loop after a short pause
-   */
-  LeaseRenewals(EtcdStore store, Executor loop, Consumer<Runnable> later) {
+  LeaseRenewals(EtcdStore store, TaskLoop loop) {
     this.store = store;
     this.loop = loop;
-    this.later = later;
   }
 
   /**
@@ -60,25 +57,24 @@ final class LeaseRenewals {
     underWay = true;
     List<Renewal> batch = new ArrayList<>();
     RenewLeases.Builder renew = RenewLeases.newBuilder();
-    while (!waiting.isEmpty() && batch.size() < EtcdLimits.MAX_RENEWALS) {
+    while (!waiting.isEmpty() && batch.size() < MAX_RENEWALS) {
       Renewal next = waiting.remove();
       batch.add(next);
       renew.addIds(next.lease);
     }
-    store
-        .execute(Command.newBuilder().setRenewLeases(renew).build(), CallOptions.DEFAULT)
-        .whenComplete((answer, error) ->
-            loop.execute(() -> {
-              if (error != null && isOverloaded(error) && ++attempts < MAX_ATTEMPTS) {
-                // An error ends streams, and all their clients would connect again at once.
-                batch.reversed().forEach(waiting::addFirst);
-                later.accept(this::sendNext);
-                return;
-              }
-              attempts = 0;
-              answer(batch, answer, error);
-              sendNext();
-            }));
+    loop.whenDone(
+        store.execute(Command.newBuilder().setRenewLeases(renew).build(), CallOptions.DEFAULT),
+        (answer, error) -> {
+          if (error != null && isOverloaded(error) && ++attempts < MAX_ATTEMPTS) {
+            // An error ends streams, and all their clients would connect again at once.
+            batch.reversed().forEach(waiting::addFirst);
+            loop.retry(this::sendNext);
+            return;
+          }
+          attempts = 0;
+          answer(batch, answer, error);
+          sendNext();
+        });
   }
 
   private void sendNext() {

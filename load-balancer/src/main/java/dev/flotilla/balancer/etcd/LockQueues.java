@@ -1,14 +1,11 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.ClientSession;
-import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /** What the calls that wait for locks and elections share. Used on the loop only. */
 final class LockQueues {
@@ -18,13 +15,10 @@ final class LockQueues {
   /** Writes under way; the group remembers the results of so many. */
   private static final int MAX_WRITES = 1_024;
 
-  private static final long RETRY_NANOS = 1_000_000_000L;
+  static final long RETRY_NANOS = 1_000_000_000L;
 
   final EtcdStore store;
-  final EventFeed feed;
   final OpenCalls calls;
-  final Executor loop;
-  private final RouterEnvironment environment;
 
   /** Numbers the writes. One whose answer was lost is sent again, and takes effect once. */
   final ClientSession session;
@@ -35,18 +29,10 @@ final class LockQueues {
   /** Keys whose call has succeeded here, with their create_revision; the newest ones. */
   private final Map<ByteString, Long> granted = new LinkedHashMap<>();
 
-  LockQueues(
-      EtcdStore store,
-      EventFeed feed,
-      OpenCalls calls,
-      Executor loop,
-      RouterEnvironment environment) {
-    this.store = store;
-    this.feed = feed;
+  LockQueues(OpenCalls calls) {
+    this.store = calls.store;
     this.calls = calls;
-    this.loop = loop;
-    this.environment = environment;
-    this.session = new ClientSession(environment.random(), MAX_WRITES);
+    this.session = new ClientSession(calls.loop.environment().random(), MAX_WRITES);
   }
 
   void noteGranted(ByteString key, long createRevision) {
@@ -79,7 +65,7 @@ final class LockQueues {
                 CallOptions.DEFAULT)
             .handle((answer, error) -> {
               if (error != null && attemptsLeft > 1) {
-                later(() -> removeKey(key, writtenAt, attemptsLeft - 1));
+                calls.loop.after(RETRY_NANOS, () -> removeKey(key, writtenAt, attemptsLeft - 1));
               }
               return error == null;
             });
@@ -89,9 +75,5 @@ final class LockQueues {
   /** Ends when every removal so far was tried once. */
   CompletableFuture<Void> removals() {
     return removals;
-  }
-
-  void later(Runnable task) {
-    environment.timer().after(RETRY_NANOS, () -> loop.execute(task));
   }
 }

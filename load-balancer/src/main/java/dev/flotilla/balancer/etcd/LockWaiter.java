@@ -16,7 +16,7 @@ import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -32,7 +32,7 @@ import java.util.function.Function;
  * call for what this balancer has granted before writes nothing. A key that had the lock when the
  * call came stays however the call ends, because its client may rely on it.
  */
-final class LockWaiter<A> implements OpenCalls.OpenCall {
+final class LockWaiter<A> extends OpenCall<A> {
   /**
    * @param key exists for as long as the lock is held
    * @param createRevision the fencing token: each holder has a greater one than those before
@@ -46,8 +46,6 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
   private static final int LEASE_SECONDS = 60;
 
   private final LockQueues queues;
-  private final EtcdCall call;
-  private final ServerCallStreamObserver<A> client;
   private final ByteString name;
   private final ByteString value;
   private final String expired;
@@ -67,7 +65,6 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
   private boolean repeated;
 
   private boolean waited;
-  private boolean ended;
 
   /**
    * Made while the call is received.
@@ -78,23 +75,21 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
   LockWaiter(
       LockQueues queues,
       EtcdCall call,
-      ServerCallStreamObserver<A> client,
+      StreamObserver<A> client,
       ByteString name,
       ByteString value,
       long lease,
       String expired,
       Function<Turn, A> response) {
+    super(queues.calls, call, client);
     this.queues = queues;
-    this.call = call;
-    this.client = client;
     this.name = name;
     this.key = QueueRequests.key(name, lease);
     this.value = value;
     this.lease = lease;
     this.expired = expired;
     this.response = response;
-    client.setOnCancelHandler(() -> queues.loop.execute(this::end));
-    queues.loop.execute(() -> {
+    loop.execute(() -> {
       queues.calls.add(this);
       start();
     });
@@ -106,19 +101,17 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
       return;
     }
     GrantLease grant = GrantLease.newBuilder().setTtlSeconds(LEASE_SECONDS).build();
-    queues
-        .store
-        .execute(Command.newBuilder().setGrantLease(grant).build(), call)
-        .whenComplete((answer, error) ->
-            queues.loop.execute(() -> {
-              if (error == null) {
-                lease = answer.result().getLease();
-                key = QueueRequests.key(name, lease);
-                enter();
-              } else {
-                recover(EtcdErrors.statusOf(error), this::start);
-              }
-            }));
+    loop.whenDone(
+        store.execute(Command.newBuilder().setGrantLease(grant).build(), call),
+        (answer, error) -> {
+          if (error == null) {
+            lease = answer.result().getLease();
+            key = QueueRequests.key(name, lease);
+            enter();
+          } else {
+            recover(EtcdErrors.statusOf(error), this::start);
+          }
+        });
   }
 
   private void enter() {
@@ -167,21 +160,19 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
       return;
     }
     // Asked once: a right that is lost later must not hide what became of the first attempt.
-    queues
-        .store
-        .authorise(Command.newBuilder().setTxn(txn).build(), call)
-        .whenComplete((_, error) ->
-            queues.loop.execute(() -> {
-              if (ended) {
-                removeKey();
-              } else if (error != null) {
-                recover(EtcdErrors.statusOf(error), this::enter);
-              } else if (queues.session.begin() instanceof CallerIdentity number) {
-                write(txn.build(), number, MAX_ATTEMPTS, then);
-              } else {
-                queues.feed.later(() -> write(txn, then)); // too many others are under way
-              }
-            }));
+    loop.whenDone(
+        store.authorise(Command.newBuilder().setTxn(txn).build(), call),
+        (_, error) -> {
+          if (ended) {
+            removeKey();
+          } else if (error != null) {
+            recover(EtcdErrors.statusOf(error), this::enter);
+          } else if (queues.session.begin() instanceof CallerIdentity number) {
+            write(txn.build(), number, MAX_ATTEMPTS, then);
+          } else {
+            loop.retry(() -> write(txn, then)); // too many others are under way
+          }
+        });
   }
 
   /**
@@ -194,37 +185,35 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
       int attemptsLeft,
       BiConsumer<TxnResponse, ResponseHeader> then) {
     CallOptions options = new CallOptions(ended ? 0 : call.options().timeoutNanos(), number);
-    queues
-        .store
-        .execute(txn, options)
-        .whenComplete((answer, error) ->
-            queues.loop.execute(() -> {
-              Status status = error == null ? Status.OK : EtcdErrors.statusOf(error);
-              if (status.getCode() == Status.Code.UNAVAILABLE && attemptsLeft > 1) {
-                if (call.needsLeader()) {
-                  fail(status);
-                }
-                queues.later(() -> write(txn, number, attemptsLeft - 1, then));
-                return;
-              }
-              queues.session.end(number.seq());
-              repeated = attemptsLeft < MAX_ATTEMPTS;
-              if (error == null) {
-                then.accept(answer.result().getTxn(), queues.store.header(answer));
-              } else {
-                recover(status, this::enter);
-              }
-            }));
+    loop.whenDone(
+        store.execute(txn, options),
+        (answer, error) -> {
+          Status status = error == null ? Status.OK : EtcdErrors.statusOf(error);
+          if (status.getCode() == Status.Code.UNAVAILABLE && attemptsLeft > 1) {
+            if (call.needsLeader()) {
+              fail(status);
+            }
+            loop.after(LockQueues.RETRY_NANOS, () -> write(txn, number, attemptsLeft - 1, then));
+            return;
+          }
+          queues.session.end(number.seq());
+          repeated = attemptsLeft < MAX_ATTEMPTS;
+          if (error == null) {
+            then.accept(answer.result().getTxn(), store.header(answer));
+          } else {
+            recover(status, this::enter);
+          }
+        });
   }
 
   /**
-   * Waits for a leader, unless the client rather has an error. Who waits for the lock already also
-   * waits for a group with too much to do, and keeps its place.
+   * Retries while there is no leader, unless the client wants an error. A call that is already
+   * queued also retries under overload, and keeps its place.
    */
   private void recover(Status error, Runnable retry) {
     if ((error.getCode() == Status.Code.UNAVAILABLE && !call.needsLeader())
         || (error.getCode() == Status.Code.RESOURCE_EXHAUSTED && waited)) {
-      queues.later(retry);
+      loop.after(LockQueues.RETRY_NANOS, retry);
     } else if (waited && error.getCode() == Status.Code.NOT_FOUND) {
       fail(Status.UNKNOWN.withDescription(expired));
     } else {
@@ -246,12 +235,11 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
     if (isOldest(txn) && !repeated) {
       succeed(header);
     } else {
-      look();
+      findPredecessor();
     }
   }
 
-  /** Finds whom to wait for. */
-  private void look() {
+  private void findPredecessor() {
     if (ended) {
       removeKey();
       return;
@@ -261,19 +249,17 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
             .addSuccess(QueueRequests.get(key))
             .addSuccess(QueueRequests.range(QueueRequests.before(name, createRevision)))
             .build();
-    queues
-        .store
-        .read(Query.newBuilder().setTxn(txn).build(), call)
-        .whenComplete((answer, error) ->
-            queues.loop.execute(() -> {
-              if (ended) {
-                removeKey();
-              } else if (error == null) {
-                decide(answer);
-              } else {
-                recover(EtcdErrors.statusOf(error), this::look);
-              }
-            }));
+    loop.whenDone(
+        store.read(Query.newBuilder().setTxn(txn).build(), call),
+        (answer, error) -> {
+          if (ended) {
+            removeKey();
+          } else if (error == null) {
+            decide(answer);
+          } else {
+            recover(EtcdErrors.statusOf(error), this::findPredecessor);
+          }
+        });
   }
 
   private void decide(MvccAnswer.Read answer) {
@@ -285,7 +271,7 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
       writtenAt = 0;
       enter(); // which fails if the lease has ended
     } else if (before.isEmpty()) {
-      succeed(queues.store.header(answer));
+      succeed(store.header(answer));
     } else {
       awaitDelete(before.getFirst().getKey(), answer);
       awaitDelete(key, answer);
@@ -294,8 +280,7 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
 
   private void awaitDelete(ByteString awaited, MvccAnswer.Read now) {
     Watcher watcher =
-        new Watcher(
-            KeyInterval.of(awaited, ByteString.EMPTY), false, now.result().getRevision() + 1) {
+        new Watcher(KeyInterval.ofKey(awaited), false, now.result().getRevision() + 1) {
           @Override
           protected boolean isReady() {
             return true;
@@ -304,32 +289,32 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
           @Override
           protected boolean take(List<Event> events, long upTo) {
             if (events.stream().anyMatch(event -> event.getType() == Event.EventType.DELETE)) {
-              lookAgain();
+              recheck();
             }
             return true;
           }
 
           @Override
           protected void failed() {
-            lookAgain();
+            recheck();
           }
 
           @Override
           protected void compacted(long compactRevision) {
-            lookAgain();
+            recheck();
           }
         };
     watchers.add(watcher);
-    queues.feed.add(watcher, now);
+    feed.add(watcher, now);
   }
 
-  private void lookAgain() {
+  private void recheck() {
     stopWatching();
-    look();
+    findPredecessor();
   }
 
   private void stopWatching() {
-    watchers.forEach(queues.feed::remove);
+    watchers.forEach(feed::remove);
     watchers.clear();
   }
 
@@ -339,35 +324,17 @@ final class LockWaiter<A> implements OpenCalls.OpenCall {
       removeKey();
       return;
     }
-    ended = true;
     writtenAt = 0; // from now on the key is the client's
-    queues.calls.remove(this);
+    end();
     queues.noteGranted(key, createRevision);
     client.onNext(response.apply(new Turn(key, createRevision, lease, header)));
     client.onCompleted();
   }
 
   @Override
-  public boolean needsLeader() {
-    return call.needsLeader();
-  }
-
-  @Override
-  public void fail(Status reason) {
-    if (!ended) {
-      end();
-      client.onError(reason.asRuntimeException());
-    }
-  }
-
-  /** Ends the call without success; also when the client hangs up. */
-  void end() {
-    if (!ended) {
-      ended = true;
-      queues.calls.remove(this);
-      stopWatching();
-      removeKey();
-    }
+  void release() {
+    stopWatching();
+    removeKey();
   }
 
   private void removeKey() {

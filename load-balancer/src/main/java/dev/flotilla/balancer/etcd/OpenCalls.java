@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.watch.EventFeed;
+import dev.flotilla.balancer.watch.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.RouterEnvironment;
 import io.grpc.Status;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executor;
 
 /**
  * Calls that stay open. They end when the services close, and those whose clients want it also when
@@ -16,31 +16,21 @@ final class OpenCalls {
   private static final long TICK_NANOS = 1_000_000_000L;
   private static final CallOptions LEADER_CHECK = new CallOptions(3 * TICK_NANOS, null);
 
-  /** A call that stays open. */
-  interface OpenCall {
-    boolean needsLeader();
-
-    void fail(Status reason);
-
-    /** Called every second. */
-    default void tick(long nowNanos) {}
-  }
-
-  private final EtcdStore store;
-  private final RouterEnvironment environment;
-  private final Executor loop;
-  private final Set<OpenCall> calls = new LinkedHashSet<>();
+  final EtcdStore store;
+  final EventFeed feed;
+  final TaskLoop loop;
+  private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
   private boolean ticking;
   private boolean checking;
   private boolean closed;
 
-  OpenCalls(EtcdStore store, RouterEnvironment environment, Executor loop) {
+  OpenCalls(EtcdStore store, TaskLoop loop) {
     this.store = store;
-    this.environment = environment;
+    this.feed = new EventFeed(store.service(), store.group(), loop);
     this.loop = loop;
   }
 
-  void add(OpenCall call) {
+  void add(OpenCall<?> call) {
     if (closed) {
       call.fail(stopped());
       return;
@@ -48,16 +38,12 @@ final class OpenCalls {
     calls.add(call);
     if (!ticking) {
       ticking = true;
-      tickLater();
+      loop.after(TICK_NANOS, this::tick);
     }
   }
 
-  void remove(OpenCall call) {
+  void remove(OpenCall<?> call) {
     calls.remove(call);
-  }
-
-  private void tickLater() {
-    environment.timer().after(TICK_NANOS, () -> loop.execute(this::tick));
   }
 
   private void tick() {
@@ -65,29 +51,22 @@ final class OpenCalls {
       ticking = false;
       return;
     }
-    long now = environment.ticker().nanoTime();
+    long now = loop.nanoTime();
     List.copyOf(calls).forEach(call -> call.tick(now));
     if (!checking && calls.stream().anyMatch(OpenCall::needsLeader)) {
       checking = true;
-      store
-          .state(LEADER_CHECK)
-          .whenComplete((state, error) ->
-              loop.execute(() -> {
-                checking = false;
-                if (error != null
-                    && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE) {
-                  failAll(List.copyOf(calls).stream().filter(OpenCall::needsLeader).toList());
-                }
-              }));
+      loop.whenDone(
+          store.state(LEADER_CHECK),
+          (_, error) -> {
+            checking = false;
+            if (error != null && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE) {
+              List.copyOf(calls).stream()
+                  .filter(OpenCall::needsLeader)
+                  .forEach(call -> call.fail(EtcdErrors.noLeader().getStatus()));
+            }
+          });
     }
-    tickLater();
-  }
-
-  private void failAll(List<OpenCall> those) {
-    those.forEach(call -> {
-      calls.remove(call);
-      call.fail(closed ? stopped() : EtcdErrors.noLeader().getStatus());
-    });
+    loop.after(TICK_NANOS, this::tick);
   }
 
   private static Status stopped() {
@@ -97,6 +76,6 @@ final class OpenCalls {
   /** Ends all calls, and those that still come. */
   void close() {
     closed = true;
-    failAll(List.copyOf(calls));
+    List.copyOf(calls).forEach(call -> call.fail(stopped()));
   }
 }

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.etcd;
 
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
@@ -13,7 +12,7 @@ final class UnaryResponse {
       if (error == null) {
         send(value, client);
       } else {
-        fail(EtcdErrors.statusOf(error).asRuntimeException(), client);
+        client.onError(EtcdErrors.statusOf(error).asRuntimeException());
       }
     });
   }
@@ -24,7 +23,7 @@ final class UnaryResponse {
       if (error == null) {
         send(value, client);
       } else {
-        fail(EtcdErrors.ofLock(error, call), client);
+        client.onError(EtcdErrors.ofLock(error, call));
       }
     });
   }
@@ -32,9 +31,5 @@ final class UnaryResponse {
   static <A> void send(A answer, StreamObserver<A> client) {
     client.onNext(answer);
     client.onCompleted();
-  }
-
-  static void fail(StatusRuntimeException error, StreamObserver<?> client) {
-    client.onError(error);
   }
 }

@@ -2,7 +2,6 @@ package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.MvccAnswer;
@@ -14,14 +13,10 @@ import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * One client's stream with any number of watches. Its requests are handled one at a time, so
  * answers keep their order. Everything happens on the feed's loop.
  */
-final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenCall {
+final class WatchStream extends OpenCall<WatchResponse> implements StreamObserver<WatchRequest> {
   /** Smaller messages are limited by their number: few wait until the client is not ready. */
   private static final int SMALL_BYTES = 16 << 10;
 
@@ -46,12 +41,9 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
   /** The id in answers that are about no watch. */
   private static final long NO_WATCH = -1;
 
-  private final EtcdStore store;
-  private final EventFeed feed;
-  private final OpenCalls calls;
-  private final Executor loop;
-  private final EtcdCall call;
-  private final ServerCallStreamObserver<WatchResponse> client;
+  /** Pause after which a quiet watch that wants progress notifications gets one. */
+  private static final long PROGRESS_NANOS = 600_000_000_000L;
+
   private final ReplyBudget.Account unread;
   private final Map<Long, Watch> watches = new HashMap<>();
   private final Runnable progressCheck = this::checkProgress;
@@ -59,8 +51,6 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
 
   /** Whether the client may not send the next request yet. */
   private boolean requestDue;
-
-  private boolean ended;
 
   /** Of a large message that the client has not taken yet. */
   private int unreadBytes;
@@ -75,22 +65,13 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
   private boolean progressAskedAgain;
 
   WatchStream(
-      EtcdStore store,
-      EventFeed feed,
       OpenCalls calls,
-      Executor loop,
       EtcdCall call,
-      ServerCallStreamObserver<WatchResponse> client,
+      StreamObserver<WatchResponse> observer,
       ReplyBudget.Account unread) {
-    this.store = store;
-    this.feed = feed;
-    this.calls = calls;
-    this.loop = loop;
-    this.call = call;
-    this.client = client;
+    super(calls, call, observer);
     this.unread = unread;
     client.setOnReadyHandler(() -> loop.execute(this::ready));
-    client.setOnCancelHandler(() -> loop.execute(this::end));
     client.disableAutoRequest();
     client.request(1);
     loop.execute(() -> calls.add(this));
@@ -118,23 +99,18 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
 
     @Override
     protected boolean take(List<Event> events, long upTo) {
-      if (!call.mayRead(interval)) {
+      if (!call.pass().mayRead(interval)) {
         cancel(this, PERMISSION_DENIED);
         return true;
       }
       List<Event> wanted =
           request.getFiltersCount() == 0 ? events : events.stream().filter(this::wants).toList();
       if (!wanted.isEmpty()) {
-        WatchResponse response =
-            WatchResponse.newBuilder()
-                .setHeader(store.header(feed.term(), upTo))
-                .setWatchId(id)
-                .addAllEvents(wanted)
-                .build();
+        WatchResponse response = response(id, upTo).addAllEvents(wanted).build();
         if (!holdRoom(response.getSerializedSize())) {
           return false;
         }
-        if (request.getFragment() && response.getSerializedSize() > EtcdLimits.MAX_REQUEST_BYTES) {
+        if (request.getFragment() && response.getSerializedSize() > EtcdStore.MAX_REQUEST_BYTES) {
           sendFragments(response);
         } else {
           client.onNext(response);
@@ -163,13 +139,17 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     protected void compacted(long compactRevision) {
       forget(this);
       client.onNext(
-          WatchResponse.newBuilder()
-              .setHeader(store.header(feed.term(), feed.nextRevision() - 1))
-              .setWatchId(id)
+          response(id, feed.nextRevision() - 1)
               .setCanceled(true)
               .setCompactRevision(compactRevision)
               .build());
     }
+  }
+
+  private WatchResponse.Builder response(long watchId, long revision) {
+    return WatchResponse.newBuilder()
+        .setHeader(store.header(feed.term(), revision))
+        .setWatchId(watchId);
   }
 
   // ---- requests ----
@@ -211,7 +191,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     WatchCreateRequest request =
         received.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
     Consumer<MvccAnswer.Read> answer =
-        call.holdWatch(bytes(request))
+        call.pass().holdWatch(bytes(request))
             ? now -> create(request, now)
             : now -> refuse(store.header(now), "too many watches of one caller");
     loop.execute(() -> withState(answer.andThen(_ -> takeNext())));
@@ -226,22 +206,21 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
    * wants an error: the stream's other watches go on meanwhile.
    */
   private void withState(Consumer<MvccAnswer.Read> then) {
-    store
-        .state(call.options())
-        .whenComplete((now, error) ->
-            loop.execute(() -> {
-              if (ended) {
-                return;
-              }
-              if (error == null) {
-                then.accept(now);
-              } else if (call.needsLeader()
-                  && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE) {
-                fail(EtcdErrors.statusOf(error));
-              } else {
-                feed.later(() -> withState(then));
-              }
-            }));
+    loop.whenDone(
+        store.state(call.options()),
+        (now, error) -> {
+          if (ended) {
+            return;
+          }
+          if (error == null) {
+            then.accept(now);
+          } else if (call.needsLeader()
+              && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE) {
+            fail(EtcdErrors.statusOf(error));
+          } else {
+            loop.retry(() -> withState(then));
+          }
+        });
   }
 
   private void create(WatchCreateRequest request, MvccAnswer.Read now) {
@@ -250,7 +229,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     KeyInterval interval = KeyInterval.of(key, request.getRangeEnd());
     String refusal = refusal(request, interval);
     if (refusal != null) {
-      call.releaseWatch(bytes(request));
+      call.pass().releaseWatch(bytes(request));
       refuse(header, refusal);
       return;
     }
@@ -275,7 +254,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
   }
 
   private @Nullable String refusal(WatchCreateRequest request, KeyInterval interval) {
-    KvAnswer.Failed refused = call.decideWatch(interval);
+    KvAnswer.Failed refused = call.pass().decideWatch(interval);
     if (refused != null) {
       return refused.code() == KvAnswer.FailureCode.FORBIDDEN
           ? PERMISSION_DENIED
@@ -311,9 +290,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
   private void cancel(Watch watch, String reason) {
     forget(watch);
     client.onNext(
-        WatchResponse.newBuilder()
-            .setHeader(store.header(feed.term(), feed.nextRevision() - 1))
-            .setWatchId(watch.id)
+        response(watch.id, feed.nextRevision() - 1)
             .setCanceled(true)
             .setCancelReason(reason)
             .build());
@@ -322,7 +299,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
   private void forget(Watch watch) {
     feed.remove(watch);
     watches.remove(watch.id);
-    call.releaseWatch(bytes(watch.request));
+    call.pass().releaseWatch(bytes(watch.request));
   }
 
   /**
@@ -336,7 +313,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     int counted = Math.min(bytes, MAX_COUNTED_BYTES);
     if (!unread.tryHold(counted)) {
       lacksRoom = true;
-      feed.later(() -> {
+      loop.retry(() -> {
         lacksRoom = false;
         ready();
       });
@@ -357,7 +334,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
     WatchResponse.Builder part = whole.toBuilder().clearEvents();
     int bytes = 0;
     for (Event event : whole.getEventsList()) {
-      if (bytes > 0 && bytes + event.getSerializedSize() > EtcdLimits.MAX_REQUEST_BYTES) {
+      if (bytes > 0 && bytes + event.getSerializedSize() > EtcdStore.MAX_REQUEST_BYTES) {
         client.onNext(part.setFragment(true).build());
         part.clearEvents();
         bytes = 0;
@@ -392,11 +369,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
       return;
     }
     feed.ignore(progressCheck);
-    client.onNext(
-        WatchResponse.newBuilder()
-            .setHeader(store.header(feed.term(), progressRevision))
-            .setWatchId(NO_WATCH)
-            .build());
+    client.onNext(response(NO_WATCH, progressRevision).build());
     progressAsked = false;
     if (progressAskedAgain) {
       progressAskedAgain = false;
@@ -406,31 +379,22 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
 
   /** Tells quiet watches that want it how far they have come. */
   @Override
-  public void tick(long nowNanos) {
+  void tick(long nowNanos) {
     for (Watch watch : watches.values()) {
       if (!watch.quiet) {
         watch.quiet = true;
         watch.quietSinceNanos = nowNanos;
       } else if (watch.request.getProgressNotify()
-          && nowNanos - watch.quietSinceNanos >= EtcdLimits.PROGRESS_NANOS
+          && nowNanos - watch.quietSinceNanos >= PROGRESS_NANOS
           && watch.isLive()
           && client.isReady()) {
         watch.quiet = false;
-        client.onNext(
-            WatchResponse.newBuilder()
-                .setHeader(store.header(feed.term(), feed.nextRevision() - 1))
-                .setWatchId(watch.id)
-                .build());
+        client.onNext(response(watch.id, feed.nextRevision() - 1).build());
       }
     }
   }
 
   // ---- the end ----
-
-  @Override
-  public boolean needsLeader() {
-    return call.needsLeader();
-  }
 
   private void ready() {
     if (ended) {
@@ -448,19 +412,14 @@ final class WatchStream implements StreamObserver<WatchRequest>, OpenCalls.OpenC
    * only after this code.
    */
   @Override
-  public void fail(Status reason) {
-    if (!ended) {
-      end();
-      client.onError(
-          new StatusRuntimeException(Status.UNAVAILABLE.withDescription(reason.getDescription())));
-    }
+  void fail(Status reason) {
+    super.fail(Status.UNAVAILABLE.withDescription(reason.getDescription()));
   }
 
-  private void end() {
-    ended = true;
+  @Override
+  void release() {
     unread.close();
-    calls.remove(this);
     feed.ignore(progressCheck);
-    new ArrayList<>(watches.values()).forEach(this::forget);
+    List.copyOf(watches.values()).forEach(this::forget);
   }
 }

@@ -28,13 +28,13 @@
  *
  * <ul>
  *   <li>Snapshots: they are etcd's own database file, which only an etcd can restore.
- *   <li>Users and roles, alarms.
+ *   <li>Alarms.
  *   <li>Changes of members and of the leader: the flotilla command makes them. Clients see one
  *       member, this balancer.
  *   <li>{@code HashKV} of older revisions.
  * </ul>
  *
- * Such calls end with {@code UNIMPLEMENTED}, or as in an etcd without users.
+ * Such calls end with {@code UNIMPLEMENTED}.
  */
 @NullMarked
 package dev.flotilla.balancer.etcd;

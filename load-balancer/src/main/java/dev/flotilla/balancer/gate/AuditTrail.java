@@ -13,7 +13,6 @@ import java.util.concurrent.BlockingQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -25,7 +24,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class AuditTrail implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AuditTrail.class);
-  private static final Logger AUDIT = LoggerFactory.getLogger("flotilla.audit");
   private static final JsonMapper JSON = new JsonMapper();
   private static final int MAX_WAITING = 8_192;
   private static final long RETRY_MILLIS = 1_000;
@@ -75,11 +73,6 @@ public final class AuditTrail implements AutoCloseable {
   private final Counter dropped;
   private final Thread writer = Thread.ofVirtual().name("audit").unstarted(this::writeAll);
   private volatile boolean failing;
-
-  /** Writes to the logger that nodes use for their events too. */
-  AuditTrail(MeterRegistry registry) {
-    this(Options.DEFAULT, AUDIT::info, registry);
-  }
 
   public AuditTrail(Options options, Sink sink, MeterRegistry registry) {
     this.options = options;
@@ -184,16 +177,12 @@ public final class AuditTrail implements AutoCloseable {
     for (ByteString whole : keys.subList(0, Math.min(keys.size(), maxKeys))) {
       ByteString key = whole.substring(0, Math.min(whole.size(), maxKeyBytes));
       if (key.isValidUtf8()) {
-        list(event, "keys").add(key.toStringUtf8());
+        event.withArrayProperty("keys").add(key.toStringUtf8());
       } else {
-        list(event, "keys_base64").add(key.toByteArray());
+        event.withArrayProperty("keys_base64").add(key.toByteArray());
       }
     }
     return event;
-  }
-
-  private static ArrayNode list(ObjectNode event, String name) {
-    return event.get(name) instanceof ArrayNode there ? there : event.putArray(name);
   }
 
   private boolean offer(ObjectNode event) {

@@ -3,7 +3,6 @@ package dev.flotilla.balancer.gate;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessRules;
-import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
@@ -59,11 +58,6 @@ public final class Gate {
 
   /** When idle usages were last removed. Guarded by {@link #usages}. */
   private long sweptNanos = System.nanoTime();
-
-  /** A gate at which everybody may do everything. */
-  public Gate(KvService service, GateLimits limits, MeterRegistry registry) {
-    this(service, limits, new AccessControl(AccessSource.OPEN), new AuditTrail(registry), registry);
-  }
 
   public Gate(
       KvService service,
@@ -313,7 +307,7 @@ public final class Gate {
     };
   }
 
-  public KvAnswer.@Nullable Failed checkKey(byte[] key) {
+  private KvAnswer.@Nullable Failed checkKey(byte[] key) {
     return key.length == 0
         ? refused(FailureCode.BAD_REQUEST, "the key is empty")
         : checkSize("key", key, limits.maxKeyBytes());
@@ -327,7 +321,7 @@ public final class Gate {
             "the " + what + " has " + bytes.length + " bytes, more than " + max);
   }
 
-  static KvAnswer.Failed refused(FailureCode code, String message) {
+  private static KvAnswer.Failed refused(FailureCode code, String message) {
     return new KvAnswer.Failed(0, 0, code, OutcomeCode.NOT_APPLIED, message);
   }
 }

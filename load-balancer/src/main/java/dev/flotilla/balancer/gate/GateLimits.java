@@ -42,8 +42,4 @@ public record GateLimits(
         Runtime.getRuntime().maxMemory() / HEAP_SHARE,
         maxTimeout);
   }
-
-  public static GateLimits defaults() {
-    return of(4_096, 1 << 20, Duration.ofSeconds(5));
-  }
 }

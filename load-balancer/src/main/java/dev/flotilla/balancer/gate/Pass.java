@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.gate;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.client.routing.CallOptions;
@@ -9,7 +8,6 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.range.KeyInterval;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -209,24 +207,12 @@ public final class Pass implements AutoCloseable {
     }
   }
 
-  /** As {@link AuditTrail#admin}. */
-  public void recordAdmin(String text, String result) {
-    gate.audit().admin(caller, text, result);
+  public Caller caller() {
+    return caller;
   }
 
-  /** As {@link AuditTrail#denied}. */
-  public void recordDenied(String text, ByteString key) {
-    gate.audit().denied(caller, text, List.of(key));
-  }
-
-  /** As {@link AuditTrail#logInRefused}. */
-  public void recordRefusedLogIn(String reason) {
-    gate.audit().logInRefused(caller, reason);
-  }
-
-  /** As {@link AuditTrail#refuses}. */
-  public boolean mustNotAdminister() {
-    return gate.audit().refuses();
+  public AuditTrail audit() {
+    return gate.audit();
   }
 
   /** The largest answer for which its caller can ever get memory. */
@@ -245,11 +231,6 @@ public final class Pass implements AutoCloseable {
         .reserve(caller.usage, needed)
         .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
         .thenApply(reserved -> reserved && keep(needed));
-  }
-
-  /** The answer to an operation that gets no pass. */
-  public static KvAnswer refused(String message) {
-    return Gate.refused(KvAnswer.FailureCode.OVERLOADED, message);
   }
 
   @Override

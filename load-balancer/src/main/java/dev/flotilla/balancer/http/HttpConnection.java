@@ -3,6 +3,8 @@ package dev.flotilla.balancer.http;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Pass;
 import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
+import dev.flotilla.net.Network;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -73,14 +75,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     DISCARDING
   }
 
-  private final HttpServices services;
+  private final HttpConnections port;
   private final RequestCallers callers;
   private final Channel channel;
 
   private State state = State.IDLE;
   private long deadlineNanos;
   private Route route;
-  private @Nullable IncomingRequest request;
+  private @Nullable WebRequest request;
 
   /** Whether the caller has all that was written of a response without length; null = none. */
   private @Nullable BooleanSupplier allSent;
@@ -110,10 +112,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private boolean inputEnded;
 
-  HttpConnection(HttpServices services, RequestCallers callers, Channel channel) {
-    this.services = services;
+  HttpConnection(HttpConnections port, RequestCallers callers, Channel channel) {
+    this.port = port;
     this.callers = callers;
-    this.route = services.routes().unknown();
+    this.route = port.routes.unknown();
     this.channel = channel;
   }
 
@@ -124,7 +126,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Waits for the first request. Called on the event loop when the connection is open. */
   void begin() {
-    deadlineNanos = services.now() + GRACE_NANOS;
+    deadlineNanos = now() + GRACE_NANOS;
     scheduleCheck(GRACE_NANOS);
     read();
   }
@@ -186,20 +188,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     state = State.RECEIVING;
     received = false;
-    deadlineNanos = services.now() + GRACE_NANOS;
+    deadlineNanos = now() + GRACE_NANOS;
     head = next.method().equals(HttpMethod.HEAD);
     oldVersion = next.protocolVersion().equals(HttpVersion.HTTP_1_0);
     keepAlive = HttpUtil.isKeepAlive(next);
-    route = services.routes().unknown();
+    route = port.routes.unknown();
     try {
       checkDecoded(next.decoderResult());
       String uri = originForm(next.uri());
       int mark = uri.indexOf('?');
       String path = mark < 0 ? uri : uri.substring(0, mark);
       String query = mark < 0 ? null : uri.substring(mark + 1);
-      route = services.routes().find(next.method().name(), path);
-      services.site().check(next);
-      CertificateCheck.check(channel, path, services.gate().access().rules().isOpen());
+      route = port.routes.find(next.method().name(), path);
+      port.site.check(next);
+      CertificateCheck.check(channel, path, port.gate.access().rules().isOpen());
       boolean asks = HttpUtil.is100ContinueExpected(next);
       if (!asks && next.headers().contains(HttpHeaderNames.EXPECT)) {
         throw HttpProblem.refused(417, "BAD_REQUEST", "only 100-continue can be expected");
@@ -210,7 +212,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
       }
     } catch (HttpProblem e) {
-      respond(route.errors().apply(e));
+      refuse(e);
       return;
     }
     if (message instanceof HttpContent whole) {
@@ -234,12 +236,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void admit(HttpRequest next, String path, @Nullable String query) {
     Caller caller = callers.of(next.headers(), route.level(), path);
-    Pass pass = route.admitted() ? services.gate().enter(caller) : null;
+    Pass pass = route.admitted() ? port.gate.enter(caller) : null;
     if (route.admitted() && pass == null) {
       throw HttpProblem.overloaded(429, "too many requests are in flight");
     }
     // Kept before it is checked, so that it is released however the check ends.
-    IncomingRequest incoming = new IncomingRequest(next, path, query, route, caller, pass);
+    WebRequest incoming = new WebRequest(this, next, path, query, route, caller, pass);
     request = incoming;
     incoming.check();
   }
@@ -263,28 +265,27 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void receiveBody(HttpContent part) {
-    IncomingRequest incoming = request;
+    WebRequest incoming = request;
     if (incoming == null) {
       throw new IllegalStateException("a body without a request");
     }
-    WebRequest complete = null;
     try {
       checkDecoded(part.decoderResult());
       deadlineNanos += part.content().readableBytes() * NANOS_PER_BYTE;
       incoming.add(part.content());
       if (part instanceof LastHttpContent) {
         received = true;
-        complete = incoming.complete(services.gate(), this::watchForHangUp);
+        incoming.complete(port.gate);
       }
     } catch (HttpProblem e) {
-      respond(route.errors().apply(e));
+      refuse(e);
       return;
     }
-    if (complete == null) {
-      read();
-    } else {
+    if (received) {
       state = State.HANDLING;
-      handle(complete);
+      handle(incoming);
+    } else {
+      read();
     }
   }
 
@@ -311,10 +312,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void endOfInput() {
     reading = false;
     if (state == State.RECEIVING) {
-      respond(
-          route
-              .errors()
-              .apply(HttpProblem.badRequest("the request ended before its announced length")));
+      refuse(HttpProblem.badRequest("the request ended before its announced length"));
     } else {
       channel.close();
     }
@@ -323,7 +321,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // ---- handling ----
 
   /** Reads on, because only a read finds the end of the input. */
-  private void watchForHangUp(Runnable action) {
+  void watchForHangUp(Runnable action) {
     onHangUp = action;
     channel.read();
   }
@@ -341,16 +339,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       }
       case Handler.Blocking blocking ->
           onThread(() -> {
-            WebResponse response = null;
-            RuntimeException failure = null;
             try {
-              response = blocking.handle(complete);
+              WebResponse response = blocking.handle(complete);
+              onLoop(() -> respond(response));
             } catch (RuntimeException e) {
-              failure = e;
+              onLoop(() -> answer(null, e));
             }
-            WebResponse result = response;
-            RuntimeException reason = failure;
-            onLoop(() -> answer(result, reason));
           });
     }
   }
@@ -365,28 +359,22 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             ? failure.getCause()
             : failure;
     if (cause instanceof HttpProblem problem) {
-      respond(route.errors().apply(problem));
+      refuse(problem);
     } else {
       log.error("a request failed unexpectedly", cause);
-      respond(route.errors().apply(HttpProblem.internal()));
+      refuse(HttpProblem.internal(ResponseMeta.NONE, "an unexpected error happened"));
     }
   }
 
   private void onLoop(Runnable action) {
-    if (channel.eventLoop().inEventLoop()) {
-      action.run();
-    } else {
-      try {
-        channel.eventLoop().execute(action);
-      } catch (RejectedExecutionException e) {
-        log.debug("a response came after the network was closed", e);
-      }
+    if (!Network.execute(channel.eventLoop(), action)) {
+      log.debug("a response came after the network was closed");
     }
   }
 
   private void onThread(Runnable action) {
     try {
-      services.threads().execute(action);
+      port.threads.execute(action);
     } catch (RejectedExecutionException e) {
       log.debug("a request came after the server was closed", e);
       channel.close();
@@ -395,24 +383,26 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   // ---- responding ----
 
+  private void refuse(HttpProblem problem) {
+    respond(route.errors().apply(problem));
+  }
+
   private void respond(WebResponse response) {
     state = State.WRITING;
-    deadlineNanos = services.now() + GRACE_NANOS;
-    services.refusals().count(response.status);
+    deadlineNanos = now() + GRACE_NANOS;
+    port.countIfRefusal(response.status);
     if (head || route.method().equals("GET")) {
       response.forbidCaching();
     }
-    boolean last = !received || !keepAlive || services.isClosing();
+    boolean last = !received || !keepAlive || port.isClosing();
     WebResponse.Stream writer = response.stream;
     ChunkedBody chunks = response.chunks;
     if (writer == null && chunks == null) {
-      HttpResponse full = HttpResponses.full(response, head);
-      HttpResponses.setConnection(full, last, oldVersion);
+      HttpResponse full = response.toNetty(head, last, oldVersion);
       deadlineNanos += response.bodyBytes() * NANOS_PER_BYTE;
       channel.writeAndFlush(full).addListener(sent -> sent(sent.isSuccess(), last));
     } else {
-      HttpResponse begin = HttpResponses.withoutLength(response, !oldVersion);
-      HttpResponses.setConnection(begin, last || oldVersion || head, oldVersion);
+      HttpResponse begin = response.toNetty(head, last || oldVersion || head, oldVersion);
       ChannelFuture begun = channel.writeAndFlush(begin);
       if (head) {
         begun.addListener(ChannelFutureListener.CLOSE); // also ends the stream
@@ -427,15 +417,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void write(ChunkedBody body, boolean last) {
     allSent = body::isSent;
-    body.open(
-        channel,
-        () -> deadlineNanos = services.now() + GRACE_NANOS,
-        success -> sent(success, last));
+    body.open(channel, () -> deadlineNanos = now() + GRACE_NANOS, success -> sent(success, last));
   }
 
   private void write(WebResponse.Stream body, boolean last) {
-    ResponseStream out =
-        new ResponseStream(channel, () -> deadlineNanos = services.now() + GRACE_NANOS);
+    ResponseStream out = new ResponseStream(channel, () -> deadlineNanos = now() + GRACE_NANOS);
     allSent = out::isSent;
     onThread(() -> {
       try {
@@ -460,29 +446,33 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       channel.close();
     } else if (!received && !inputEnded) {
       state = State.DISCARDING;
-      deadlineNanos = services.now() + GRACE_NANOS;
+      deadlineNanos = now() + GRACE_NANOS;
       if (channel instanceof DuplexChannel duplex) {
         duplex.shutdownOutput(); // the caller sees at once that this was the last response
       }
       read();
-    } else if (last || services.isClosing()) {
+    } else if (last || port.isClosing()) {
       channel.close();
     } else {
       state = State.IDLE;
-      deadlineNanos = services.now() + IDLE_NANOS;
+      deadlineNanos = now() + IDLE_NANOS;
       read();
     }
   }
 
   private void releaseRequest() {
-    IncomingRequest done = request;
+    WebRequest done = request;
     request = null;
     if (done != null) {
-      done.close(services.gate());
+      done.close(port.gate);
     }
   }
 
   // ---- timeouts and closing ----
+
+  private long now() {
+    return channel.eventLoop().ticker().nanoTime();
+  }
 
   private void scheduleCheck(long delayNanos) {
     channel.eventLoop().schedule(this::checkDeadline, delayNanos, TimeUnit.NANOSECONDS);
@@ -492,17 +482,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (!channel.isActive()) {
       return;
     }
-    long left = deadlineNanos - services.now();
+    long left = deadlineNanos - now();
     boolean waitsForUs = state == State.HANDLING || (allSent != null && allSent.getAsBoolean());
     if (waitsForUs) {
       scheduleCheck(GRACE_NANOS);
     } else if (left > 0) {
       scheduleCheck(left);
     } else if (state == State.RECEIVING) {
-      respond(
-          route
-              .errors()
-              .apply(HttpProblem.refused(408, "TIMEOUT", "the request arrived too slowly")));
+      refuse(HttpProblem.refused(408, "TIMEOUT", "the request arrived too slowly"));
       scheduleCheck(GRACE_NANOS);
     } else {
       channel.close();

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.tls.TlsDetector;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -14,13 +14,14 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The HTTP/1.1 connections of one port. Another server accepts them. */
 public final class HttpConnections implements AutoCloseable {
@@ -30,8 +31,20 @@ public final class HttpConnections implements AutoCloseable {
   static final int MAX_CALLER_CONNECTIONS = MAX_CONNECTIONS / GateLimits.CALLER_SHARE;
   private static final int KEEP_ALIVE_SECONDS = 60;
 
-  private final HttpServices services;
-  private final ExecutorService threads;
+  private static final int[] REFUSALS = {
+    400, 401, 403, 405, 408, 411, 413, 414, 415, 417, 421, 429, 431
+  };
+
+  final Routes routes;
+  final SiteCheck site;
+  final Gate gate;
+
+  /** For handlers that block. */
+  final ExecutorService threads;
+
+  private final Set<String> proxies;
+  private final Map<Integer, Counter> refusals = new HashMap<>();
+  private volatile boolean closing;
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final Duration drain;
 
@@ -39,29 +52,58 @@ public final class HttpConnections implements AutoCloseable {
   private final Map<String, Integer> addresses = new ConcurrentHashMap<>();
 
   public HttpConnections(HttpOptions options, Routes routes, Gate gate, MeterRegistry registry) {
-    threads = Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http").factory());
-    drain = options.drain();
-    services =
-        new HttpServices(
-            routes,
-            new SiteCheck(options.hostNames()),
-            options.proxies(),
-            gate,
-            new Refusals(registry),
-            threads,
-            System::nanoTime,
-            new AtomicBoolean());
+    this(
+        options,
+        routes,
+        gate,
+        registry,
+        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http").factory()));
+  }
+
+  HttpConnections(
+      HttpOptions options,
+      Routes routes,
+      Gate gate,
+      MeterRegistry registry,
+      ExecutorService threads) {
+    this.routes = routes;
+    this.site = new SiteCheck(options.hostNames());
+    this.gate = gate;
+    this.threads = threads;
+    this.proxies = options.proxies();
+    this.drain = options.drain();
+    for (int status : REFUSALS) {
+      refusals.put(
+          status,
+          Counter.builder("flotilla_balancer_refused")
+              .description(
+                  "Requests refused by the balancer itself: malformed, too large, too slow, too"
+                      + " many.")
+              .tag("status", Integer.toString(status))
+              .register(registry));
+    }
+
     Optional.ofNullable(options.credentials())
         .ifPresent(credentials ->
             credentials.whileRevoked(() -> connections.forEach(credentials::closeIfRevoked)));
   }
 
+  void countIfRefusal(int status) {
+    Counter counter = status < 400 ? null : refusals.get(status);
+    if (counter != null) {
+      counter.increment();
+    }
+  }
+
+  /** Whether connections close after their response. */
+  boolean isClosing() {
+    return closing;
+  }
+
   /** Answers the requests of a new connection, whose pipeline decodes HTTP. */
   void serve(Channel channel) {
     String address = name(channel);
-    if (connections.size() >= MAX_CONNECTIONS
-        || services.isClosing()
-        || !hasShare(channel, address)) {
+    if (connections.size() >= MAX_CONNECTIONS || closing || !hasShare(channel, address)) {
       channel.close();
       return;
     }
@@ -69,14 +111,7 @@ public final class HttpConnections implements AutoCloseable {
     channel
         .pipeline()
         .addLast(
-            new HttpConnection(
-                services,
-                new RequestCallers(
-                    services.gate(),
-                    services.proxies(),
-                    address,
-                    () -> CertificateCheck.principal(TlsDetector.session(channel))),
-                channel));
+            new HttpConnection(this, new RequestCallers(gate, proxies, address, channel), channel));
   }
 
   /** Silent connections of one caller must not keep out all others, health probes among them. */
@@ -86,7 +121,7 @@ public final class HttpConnections implements AutoCloseable {
         .closeFuture()
         .addListener(closed ->
             addresses.computeIfPresent(address, (_, open) -> open == 1 ? null : open - 1));
-    return count <= MAX_CALLER_CONNECTIONS || services.proxies().contains(address);
+    return count <= MAX_CALLER_CONNECTIONS || proxies.contains(address);
   }
 
   /**
@@ -121,7 +156,7 @@ public final class HttpConnections implements AutoCloseable {
   /** Accepts no more requests, waits for those in flight, and closes. */
   @Override
   public void close() {
-    services.closing().set(true);
+    closing = true;
     connections.forEach(channel -> channel.pipeline().get(HttpConnection.class).closeWhenIdle());
     connections.newCloseFuture().awaitUninterruptibly(drain.toNanos(), TimeUnit.NANOSECONDS);
     connections.close();

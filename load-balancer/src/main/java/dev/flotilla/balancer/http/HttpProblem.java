@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -63,23 +63,18 @@ public final class HttpProblem extends RuntimeException {
 
   public static HttpProblem overloaded(int status, String sentence) {
     return new HttpProblem(
-        status,
-        FailureCode.OVERLOADED.name(),
-        OutcomeCode.NOT_APPLIED,
-        true,
-        ResponseMeta.NONE,
-        sentence);
+        status, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, sentence);
   }
 
   /** A bug. */
-  static HttpProblem internal() {
+  public static HttpProblem internal(ResponseMeta meta, String sentence) {
+    return new HttpProblem(500, "INTERNAL", OutcomeCode.UNKNOWN, false, meta, sentence);
+  }
+
+  /** No answer came, so the request may have taken effect. */
+  public static HttpProblem unconfirmed(String sentence) {
     return new HttpProblem(
-        500,
-        FailureCode.INTERNAL.name(),
-        OutcomeCode.UNKNOWN,
-        false,
-        ResponseMeta.NONE,
-        "an unexpected error happened");
+        503, "UNAVAILABLE", OutcomeCode.UNKNOWN, true, ResponseMeta.NONE, sentence);
   }
 
   public int status() {
@@ -120,25 +115,10 @@ public final class HttpProblem extends RuntimeException {
 
   private String title() {
     return switch (status) {
-      case 400 -> "Bad Request";
-      case 401 -> "Unauthorized";
-      case 403 -> "Forbidden";
-      case 404 -> "Not Found";
-      case 405 -> "Method Not Allowed";
-      case 408 -> "Request Timeout";
-      case 409 -> "Conflict";
-      case 412 -> "Precondition Failed";
+      // Netty has the names from before RFC 9110 for these two.
       case 413 -> "Content Too Large";
       case 414 -> "URI Too Long";
-      case 415 -> "Unsupported Media Type";
-      case 417 -> "Expectation Failed";
-      case 421 -> "Misdirected Request";
-      case 429 -> "Too Many Requests";
-      case 431 -> "Request Header Fields Too Large";
-      case 500 -> "Internal Server Error";
-      case 503 -> "Service Unavailable";
-      case 504 -> "Gateway Timeout";
-      default -> "Error";
+      default -> HttpResponseStatus.valueOf(status).reasonPhrase();
     };
   }
 }

@@ -5,6 +5,8 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.tls.TlsDetector;
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.cookie.Cookie;
@@ -13,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestCallers {
   private final Gate gate;
   private final Set<String> proxies;
-  private final Supplier<@Nullable Principal> certificate;
+  private final Channel channel;
   private final Caller connection;
 
   private Caller last;
@@ -33,11 +34,9 @@ final class RequestCallers {
 
   /**
    * @param proxies IP addresses whose {@code X-Forwarded-For} names the caller
-   * @param certificate whom the connection's certificate names; null = nobody
    */
-  RequestCallers(
-      Gate gate, Set<String> proxies, String address, Supplier<@Nullable Principal> certificate) {
-    this.certificate = certificate;
+  RequestCallers(Gate gate, Set<String> proxies, String address, Channel channel) {
+    this.channel = channel;
     this.gate = gate;
     this.proxies = proxies;
     this.connection = gate.connect(address);
@@ -86,7 +85,10 @@ final class RequestCallers {
 
   private Caller connect(
       AccessRules rules, @Nullable String forwarded, @Nullable String credentials) {
-    Principal principal = credentials != null ? identify(rules, credentials) : certificate.get();
+    Principal principal =
+        credentials != null
+            ? identify(rules, credentials)
+            : CertificateCheck.principal(TlsDetector.session(channel));
     if (forwarded == null && principal == null) {
       return connection;
     }

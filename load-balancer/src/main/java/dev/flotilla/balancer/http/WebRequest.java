@@ -1,39 +1,57 @@
 package dev.flotilla.balancer.http;
 
+import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Caller;
+import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.http.Routes.Route;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
-import java.util.function.Consumer;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpUtil;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A request with its complete body. */
+/** A request. Memory is counted and allocated as its body arrives; handlers see it complete. */
 public final class WebRequest {
   /** Holds the dashboard's token. */
   public static final String TOKEN_COOKIE = "flotilla-token";
 
+  private final HttpConnection connection;
+  private final HttpRequest head;
   private final String path;
   private final @Nullable String query;
-  private final HttpHeaders headers;
-  private final byte[] body;
+  private final int maxBodyBytes;
+  private final int announcedBytes;
+  private final Level level;
   private final Caller caller;
   private final @Nullable Pass pass;
-  private final Consumer<Runnable> whenHungUp;
+  private byte[] body = {};
+  private int received;
+  private boolean isQuery;
 
+  /**
+   * @param pass null on routes for operators
+   */
   WebRequest(
+      HttpConnection connection,
+      HttpRequest head,
       String path,
       @Nullable String query,
-      HttpHeaders headers,
-      byte[] body,
+      Route route,
       Caller caller,
-      @Nullable Pass pass,
-      Consumer<Runnable> whenHungUp) {
+      @Nullable Pass pass) {
+    this.connection = connection;
+    this.head = head;
     this.path = path;
     this.query = query;
-    this.headers = headers;
-    this.body = body;
+    this.maxBodyBytes = route.maxBodyBytes();
+    this.level = route.level();
     this.caller = caller;
     this.pass = pass;
-    this.whenHungUp = whenHungUp;
+    this.announcedBytes = (int) Math.min(HttpUtil.getContentLength(head, 0L), maxBodyBytes);
   }
 
   /** The path as sent, without the query; not percent-decoded. */
@@ -51,6 +69,7 @@ public final class WebRequest {
    * section 5.3).
    */
   public @Nullable String header(String name) {
+    HttpHeaders headers = head.headers();
     return headers.contains(name) ? String.join(", ", headers.getAll(name)) : null;
   }
 
@@ -80,6 +99,78 @@ public final class WebRequest {
    * returns.
    */
   public void onHangUp(Runnable action) {
-    whenHungUp.accept(action);
+    connection.watchForHangUp(action);
+  }
+
+  // ---- receiving ----
+
+  /**
+   * @throws HttpProblem when the announced body cannot be accepted
+   */
+  void check() {
+    if (maxBodyBytes == 0) {
+      return;
+    }
+    if (HttpUtil.getContentLength(head, 0L) > maxBodyBytes) {
+      throw tooLarge();
+    }
+    String encoding = head.headers().get(HttpHeaderNames.CONTENT_ENCODING);
+    String transfer = head.headers().get(HttpHeaderNames.TRANSFER_ENCODING);
+    if ((encoding != null && !HttpHeaderValues.IDENTITY.contentEqualsIgnoreCase(encoding))
+        || (transfer != null && !HttpHeaderValues.CHUNKED.contentEqualsIgnoreCase(transfer))) {
+      throw HttpProblem.refused(
+          415, "UNSUPPORTED_MEDIA_TYPE", "compressed bodies are not accepted");
+    }
+  }
+
+  private HttpProblem tooLarge() {
+    return HttpProblem.tooLarge("the body has more than " + maxBodyBytes + " bytes");
+  }
+
+  /**
+   * Copies a part of the body. The network's buffer is not kept, because it may be much larger than
+   * what one slow sender has put into it.
+   *
+   * @throws HttpProblem 413 or 429
+   */
+  void add(ByteBuf part) {
+    int count = part.readableBytes();
+    if (count == 0 || maxBodyBytes == 0) {
+      return; // routes without a body ignore one, as GET does
+    }
+    if (count > maxBodyBytes - received) {
+      throw tooLarge();
+    }
+    if (pass != null && !pass.receive(count)) {
+      throw HttpProblem.overloaded(429, "the requests in flight use all memory for requests");
+    }
+    int needed = received + count;
+    if (needed > body.length) {
+      body = Arrays.copyOf(body, Math.max(needed, Math.min(2 * needed, announcedBytes)));
+    }
+    part.readBytes(body, received, count);
+    received = needed;
+  }
+
+  /**
+   * Admits the request if it executes no operations. These are small, so they count only now: those
+   * that stall keep nobody out.
+   *
+   * @throws HttpProblem 429
+   */
+  void complete(Gate gate) {
+    isQuery = pass == null && gate.enterQuery(caller, level);
+    if (pass == null && !isQuery) {
+      throw HttpProblem.overloaded(429, "too many requests are in flight");
+    }
+    body = received == body.length ? body : Arrays.copyOf(body, received);
+  }
+
+  void close(Gate gate) {
+    if (pass != null) {
+      pass.close();
+    } else if (isQuery) {
+      gate.leaveQuery(caller);
+    }
   }
 }

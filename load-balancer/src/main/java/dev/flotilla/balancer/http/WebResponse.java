@@ -1,17 +1,50 @@
 package dev.flotilla.balancer.http;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.AsciiString;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The response of a route. Not thread-safe. */
 public final class WebResponse {
   public static final String JSON = "application/json";
-  public static final String PROBLEM_JSON = "application/problem+json";
+  private static final String PROBLEM_JSON = "application/problem+json";
+  private static final AsciiString GROUP = AsciiString.cached("X-Flotilla-Group");
+  private static final AsciiString TERM = AsciiString.cached("X-Flotilla-Term");
+  private static final AsciiString REVISION = AsciiString.cached("X-Flotilla-Revision");
+  private static final AsciiString CONTENT_TYPE = AsciiString.cached("Content-Type");
+  private static final AsciiString CONTENT_LENGTH = AsciiString.cached("Content-Length");
+  private static final AsciiString DATE = AsciiString.cached("Date");
+  private static final AsciiString CONNECTION = AsciiString.cached("Connection");
+
+  /** RFC 9110, section 5.6.7. */
+  private static final DateTimeFormatter HTTP_DATE =
+      DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
+          .withZone(ZoneOffset.UTC);
+
+  /** Cached; changes once a second. */
+  private static volatile CurrentDate date = new CurrentDate(0, AsciiString.EMPTY_STRING);
+
+  private record CurrentDate(long second, AsciiString text) {}
 
   /**
    * Writes a body of unknown length, such as an endless stream. Runs on a virtual thread; writing
@@ -21,13 +54,13 @@ public final class WebResponse {
     void writeTo(OutputStream out) throws IOException;
   }
 
-  record Header(String name, String value) {}
+  private record Header(String name, String value) {}
 
   final int status;
-  final List<Header> headers = new ArrayList<>(4);
-  @Nullable ResponseMeta meta;
-  @Nullable String contentType;
-  @Nullable ByteBuffer body;
+  private final List<Header> headers = new ArrayList<>(4);
+  private @Nullable ResponseMeta meta;
+  private @Nullable String contentType;
+  private @Nullable ByteBuffer body;
   @Nullable Stream stream;
   @Nullable ChunkedBody chunks;
 
@@ -45,6 +78,11 @@ public final class WebResponse {
   /** For frequent responses, which are written without a JSON tree. */
   public static WebResponse json(int status, ByteBuffer body) {
     return new WebResponse(status).body(JSON, body);
+  }
+
+  public static WebResponse text(int status, String text) {
+    return new WebResponse(status)
+        .body("text/plain; charset=utf-8", StandardCharsets.UTF_8.encode(text));
   }
 
   /** The value of Content-Length. */
@@ -111,6 +149,60 @@ public final class WebResponse {
     contentType = type;
     chunks = from;
     return this;
+  }
+
+  /**
+   * The message to write: all of the response, or only the head if its body is streamed.
+   *
+   * @param head whether the request was HEAD, whose response has the headers of GET and no body
+   * @param close whether the connection ends after this response
+   * @param oldVersion whether the request was HTTP/1.0, which has no chunks and closes by default
+   */
+  HttpResponse toNetty(boolean head, boolean close, boolean oldVersion) {
+    boolean streamed = stream != null || chunks != null;
+    HttpResponseStatus code = HttpResponseStatus.valueOf(status);
+    ByteBuf content = body == null || head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body);
+    HttpResponse response =
+        streamed
+            ? new DefaultHttpResponse(HttpVersion.HTTP_1_1, code)
+            : new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, code, content);
+    HttpHeaders to = response.headers();
+    setHeaders(to);
+    if (streamed && !oldVersion) {
+      to.set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
+    } else if (!streamed && status != 204 && status != 304) {
+      to.set(CONTENT_LENGTH, Integer.toString(bodyBytes()));
+    }
+    if (close != oldVersion) {
+      to.set(CONNECTION, close ? HttpHeaderValues.CLOSE : HttpHeaderValues.KEEP_ALIVE);
+    }
+    return response;
+  }
+
+  private void setHeaders(HttpHeaders to) {
+    if (meta != null) {
+      to.set(GROUP, meta.group())
+          .set(TERM, Long.toString(meta.term()))
+          .set(REVISION, Long.toString(meta.revision()));
+    }
+    for (Header header : headers) {
+      to.add(header.name(), header.value());
+    }
+    if (contentType != null) {
+      to.set(CONTENT_TYPE, contentType);
+    }
+    to.set(DATE, now());
+  }
+
+  private static AsciiString now() {
+    long second = System.currentTimeMillis() / 1_000;
+    CurrentDate current = date;
+    if (current.second != second) {
+      current =
+          new CurrentDate(second, new AsciiString(HTTP_DATE.format(Instant.ofEpochSecond(second))));
+      date = current;
+    }
+    return current.text;
   }
 
   /**

@@ -88,7 +88,7 @@ public final class ClusterWatch implements AutoCloseable {
    *
    * @param snapshot null when there is no newer one
    */
-  public record News(@Nullable Snapshot snapshot, List<FeedItem> items) {
+  public record News(@Nullable Snapshot snapshot, List<Feed.Item> items) {
     public News {
       items = List.copyOf(items);
     }

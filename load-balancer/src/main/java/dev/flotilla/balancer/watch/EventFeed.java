@@ -5,7 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
-import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.Query;
@@ -20,7 +20,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,24 +46,23 @@ public final class EventFeed {
 
   private static final KeyInterval EVERYTHING = KeyInterval.ofPrefix(ByteString.EMPTY);
 
-  private static final long RETRY_NANOS = 50_000_000L;
   private static final long MAX_REACH_NANOS = 1_000_000_000L;
 
   /** Watchers of the same interval get the same events. */
-  private static final class Audience {
+  private static final class WatcherSet {
     final KeyInterval interval;
     final Set<Watcher> watchers = new LinkedHashSet<>();
     List<Event> events = new ArrayList<>();
 
-    Audience(KeyInterval interval) {
+    WatcherSet(KeyInterval interval) {
       this.interval = interval;
     }
   }
 
-  private final EventSource source;
-  private final RouterEnvironment environment;
-  private final Executor loop;
-  private final IntervalIndex<Audience> live;
+  private final MvccService service;
+  private final int group;
+  private final TaskLoop loop;
+  private final IntervalIndex<WatcherSet> live;
   private final Deque<Watcher> behind = new ArrayDeque<>();
   private final Set<Runnable> listeners = new LinkedHashSet<>();
 
@@ -98,14 +96,11 @@ public final class EventFeed {
   private final RecentEvents recent = new RecentEvents();
   private long term;
 
-  /**
-   * @param loop runs tasks one after another
-   */
-  public EventFeed(EventSource source, RouterEnvironment environment, Executor loop) {
-    this.source = source;
-    this.environment = environment;
+  public EventFeed(MvccService service, int group, TaskLoop loop) {
+    this.service = service;
+    this.group = group;
     this.loop = loop;
-    this.live = new IntervalIndex<>(environment.random());
+    this.live = new IntervalIndex<>(loop.environment().random());
   }
 
   /** All events before this revision have been given to the live watchers. */
@@ -189,15 +184,12 @@ public final class EventFeed {
       listen(listener);
       listener.run();
       if (!reached.isDone()) {
-        environment
-            .timer()
-            .after(
-                MAX_REACH_NANOS,
-                () ->
-                    loop.execute(() -> {
-                      reached.complete(null);
-                      listener.run();
-                    }));
+        loop.after(
+            MAX_REACH_NANOS,
+            () -> {
+              reached.complete(null);
+              listener.run();
+            });
       }
     });
     return reached;
@@ -223,29 +215,24 @@ public final class EventFeed {
       withPrevious = watchersOfPrevious > 0; // all pages of a revision are alike
       readScope = scope == null ? EVERYTHING : scope;
     }
-    long startNanos = environment.ticker().nanoTime();
+    long startNanos = loop.nanoTime();
     ask(
-        ReadEvents.newBuilder()
-            .setRevision(position.getNextRevision())
-            .setOffset(position.getNextOffset())
-            .setKey(readScope.start())
-            .setRangeEnd(rangeEnd(readScope))
-            .setPrevKv(withPrevious),
+        eventsOf(readScope, position.getNextRevision(), position.getNextOffset(), withPrevious),
         upToDate ? index + 1 : index,
         answer -> {
           reading = false;
           if (answer != null) {
-            moveOn(answer);
+            advance(answer);
             read();
-          } else if (environment.ticker().nanoTime() - startNanos > RETRY_NANOS) {
+          } else if (loop.nanoTime() - startNanos > TaskLoop.RETRY_NANOS) {
             read(); // no news for as long as a request may take
           } else {
-            later(this::read);
+            loop.retry(this::read);
           }
         });
   }
 
-  private void moveOn(MvccAnswer.Read answer) {
+  private void advance(MvccAnswer.Read answer) {
     QueryResult result = answer.result();
     index = Math.max(index, answer.index());
     term = Math.max(term, answer.term());
@@ -263,21 +250,21 @@ public final class EventFeed {
       List<Event> events = begun;
       begun = new ArrayList<>();
       recent.add(from, nextRevision(), events, withPrevious, readScope);
-      sendBack(from);
+      pauseOutsideScope(from);
       distribute(events, from, withPrevious);
     }
     notifyListeners();
   }
 
-  /** Who has come while others' keys were read reads its own by itself. */
-  private void sendBack(long from) {
+  /** Watchers that joined during a read of other keys catch up by themselves. */
+  private void pauseOutsideScope(long from) {
     if (readScope.equals(scope)) {
       return;
     }
     List<Watcher> outside = new ArrayList<>();
-    live.forEach(audience -> {
-      if (!readScope.covers(audience.interval)) {
-        outside.addAll(audience.watchers);
+    live.forEach(set -> {
+      if (!readScope.covers(set.interval)) {
+        outside.addAll(set.watchers);
       }
     });
     outside.forEach(watcher -> pause(watcher, from));
@@ -293,15 +280,22 @@ public final class EventFeed {
     }
   }
 
-  private static ByteString rangeEnd(KeyInterval interval) {
-    return interval.end() == null ? KeyInterval.UNBOUNDED : interval.end();
+  private static Query eventsOf(KeyInterval keys, long revision, int offset, boolean previous) {
+    ReadEvents.Builder events =
+        ReadEvents.newBuilder()
+            .setRevision(revision)
+            .setOffset(offset)
+            .setKey(keys.start())
+            .setRangeEnd(keys.end() == null ? KeyInterval.UNBOUNDED : keys.end())
+            .setPrevKv(previous);
+    return Query.newBuilder().setEvents(events).build();
   }
 
-  /** Compaction has overtaken the feed. Who had not seen what is lost must be told. */
+  /** Compaction has overtaken the feed. Tells the watchers that have lost events. */
   private void loseHistory(long compactRevision) {
     List<Watcher> losers = new ArrayList<>();
-    live.forEach(audience ->
-        audience.watchers.forEach(watcher -> {
+    live.forEach(set ->
+        set.watchers.forEach(watcher -> {
           if (Math.max(watcher.next, nextRevision()) < compactRevision) {
             losers.add(watcher);
           }
@@ -324,20 +318,20 @@ public final class EventFeed {
    * @param previous whether they have the values that were there before
    */
   private void distribute(List<Event> events, long from, boolean previous) {
-    Set<Audience> interested = new LinkedHashSet<>();
+    Set<WatcherSet> interested = new LinkedHashSet<>();
     for (Event event : events) {
       live.find(
           event.getKv().getKey(),
-          audience -> {
-            audience.events.add(event);
-            interested.add(audience);
+          set -> {
+            set.events.add(event);
+            interested.add(set);
           });
     }
-    for (Audience audience : interested) {
-      List<Event> full = audience.events;
+    for (WatcherSet set : interested) {
+      List<Event> full = set.events;
       List<Event> plain = previous ? withoutPrevious(full) : full;
-      audience.events = new ArrayList<>();
-      for (Watcher watcher : List.copyOf(audience.watchers)) {
+      set.events = new ArrayList<>();
+      for (Watcher watcher : List.copyOf(set.watchers)) {
         if (watcher.state == Watcher.State.LIVE) {
           boolean complete = previous || !watcher.previous;
           give(watcher, watcher.previous ? full : plain, from, complete);
@@ -359,14 +353,14 @@ public final class EventFeed {
     if (unseen.isEmpty()) {
       return;
     }
-    if (complete && watcher.isReady() && hand(watcher, unseen, nextRevision() - 1)) {
+    if (complete && watcher.isReady() && deliver(watcher, unseen, nextRevision() - 1)) {
       return;
     }
     pause(watcher, from);
   }
 
   /** A watcher that fails, even for lack of memory, must not cost the others their events. */
-  private boolean hand(Watcher watcher, List<Event> events, long upTo) {
+  private boolean deliver(Watcher watcher, List<Event> events, long upTo) {
     try {
       return watcher.take(events, upTo);
     } catch (Throwable e) {
@@ -378,12 +372,12 @@ public final class EventFeed {
   }
 
   private void join(Watcher watcher) {
-    Audience audience = live.get(watcher.interval);
-    if (audience == null) {
-      audience = new Audience(watcher.interval);
-      live.add(watcher.interval, audience);
+    WatcherSet set = live.get(watcher.interval);
+    if (set == null) {
+      set = new WatcherSet(watcher.interval);
+      live.add(watcher.interval, set);
     }
-    audience.watchers.add(watcher);
+    set.watchers.add(watcher);
     watcher.state = Watcher.State.LIVE;
     if (!listeners.isEmpty()) {
       loop.execute(this::notifyListeners);
@@ -391,10 +385,10 @@ public final class EventFeed {
   }
 
   private void leave(Watcher watcher) {
-    Audience audience = watcher.state == Watcher.State.LIVE ? live.get(watcher.interval) : null;
-    if (audience != null) {
-      audience.watchers.remove(watcher);
-      if (audience.watchers.isEmpty()) {
+    WatcherSet set = watcher.state == Watcher.State.LIVE ? live.get(watcher.interval) : null;
+    if (set != null) {
+      set.watchers.remove(watcher);
+      if (set.watchers.isEmpty()) {
         live.remove(watcher.interval);
       }
     }
@@ -410,10 +404,10 @@ public final class EventFeed {
   }
 
   private void catchUp() {
-    long startNanos = environment.ticker().nanoTime();
+    long startNanos = loop.nanoTime();
     while (readers < MAX_READING
         && !behind.isEmpty()
-        && environment.ticker().nanoTime() - startNanos < MAX_TURN_NANOS) {
+        && loop.nanoTime() - startNanos < MAX_TURN_NANOS) {
       Watcher watcher = behind.remove();
       if (watcher.state == Watcher.State.QUEUED) {
         if (watcher.next >= nextRevision()) {
@@ -442,14 +436,8 @@ public final class EventFeed {
   }
 
   private void readAlone(Watcher watcher, long revision, int offset, List<Event> events) {
-    KeyInterval interval = watcher.interval;
     ask(
-        ReadEvents.newBuilder()
-            .setRevision(revision)
-            .setOffset(offset)
-            .setKey(interval.start())
-            .setRangeEnd(rangeEnd(interval))
-            .setPrevKv(watcher.previous),
+        eventsOf(watcher.interval, revision, offset, watcher.previous),
         index,
         answer -> {
           EventPage page = answer == null ? null : answer.result().getEvents();
@@ -462,7 +450,7 @@ public final class EventFeed {
           if (watcher.state == Watcher.State.READING) {
             watcher.state = Watcher.State.PAUSED;
             if (page == null) {
-              later(() -> resume(watcher));
+              loop.retry(() -> resume(watcher));
             } else if (answer.result().getStatus() == Status.STATUS_COMPACTED) {
               lose(watcher, answer.result().getCompactRevision());
             } else {
@@ -477,7 +465,7 @@ public final class EventFeed {
 
   private void finishReading(Watcher watcher, List<Event> events, long next) {
     // One that has become slow meanwhile reads the same again later.
-    if (events.isEmpty() || (watcher.isReady() && hand(watcher, events, next - 1))) {
+    if (events.isEmpty() || (watcher.isReady() && deliver(watcher, events, next - 1))) {
       watcher.next = next;
       resume(watcher);
     }
@@ -491,24 +479,16 @@ public final class EventFeed {
    * @param minIndex log index that the answering replica has applied
    * @param then gets the answer, or null when there was none, on the loop
    */
-  private void ask(
-      ReadEvents.Builder events, long minIndex, Consumer<MvccAnswer.@Nullable Read> then) {
-    Query query = Query.newBuilder().setEvents(events).build();
-    source
-        .ask(
-            new MvccRequest.Read(source.group(), query, Consistency.STALE, minIndex, true),
-            CallOptions.DEFAULT)
-        .whenComplete((answer, error) ->
-            loop.execute(() -> then.accept(answer == null || !isUsable(answer) ? null : answer)));
+  private void ask(Query query, long minIndex, Consumer<MvccAnswer.@Nullable Read> then) {
+    MvccRequest request = new MvccRequest.Read(group, query, Consistency.STALE, minIndex, true);
+    loop.whenDone(
+        service.execute(request, CallOptions.DEFAULT),
+        (answer, _) ->
+            then.accept(answer instanceof MvccAnswer.Read read && isUsable(read) ? read : null));
   }
 
   private static boolean isUsable(MvccAnswer.Read answer) {
     Status status = answer.result().getStatus();
     return status == Status.STATUS_OK || status == Status.STATUS_COMPACTED;
-  }
-
-  /** Runs a task on the loop after a short pause. */
-  public void later(Runnable task) {
-    environment.timer().after(RETRY_NANOS, () -> loop.execute(task));
   }
 }

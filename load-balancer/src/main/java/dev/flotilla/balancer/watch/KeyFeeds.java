@@ -3,7 +3,6 @@ package dev.flotilla.balancer.watch;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
@@ -28,32 +27,11 @@ public final class KeyFeeds implements AutoCloseable {
   private static final Query STATE =
       Query.newBuilder().setState(GetState.getDefaultInstance()).build();
 
-  /** One group. */
-  record Source(MvccService service, int group) implements EventSource {
-    @Override
-    public CompletableFuture<MvccAnswer.Read> ask(MvccRequest.Read request, CallOptions options) {
-      return service
-          .execute(request, options)
-          .thenApply(answer ->
-              switch (answer) {
-                case MvccAnswer.Read read -> read;
-                case KvAnswer.Failed failed -> throw new IllegalStateException(failed.message());
-                case MvccAnswer.Executed _ ->
-                    throw new IllegalStateException("a query is no command");
-              });
-    }
+  /** By group. */
+  final Map<Integer, EventFeed> feeds = new LinkedHashMap<>();
 
-    /** The newest position, after every write that was answered. */
-    CompletableFuture<MvccAnswer.Read> state() {
-      return ask(
-          new MvccRequest.Read(group, STATE, Consistency.LINEARIZABLE, 0, false),
-          CallOptions.DEFAULT);
-    }
-  }
-
-  final Map<Source, EventFeed> feeds = new LinkedHashMap<>();
-  final RouterEnvironment environment;
-  final Executor loop;
+  final TaskLoop loop;
+  private final MvccService service;
 
   /** Used on the loop. */
   private final Set<KeyWatch> open = new LinkedHashSet<>();
@@ -65,12 +43,11 @@ public final class KeyFeeds implements AutoCloseable {
    */
   public KeyFeeds(
       MvccService service, List<GroupView> groups, RouterEnvironment environment, Executor loop) {
-    this.environment = environment;
-    this.loop = loop;
+    this.service = service;
+    this.loop = new TaskLoop(loop, environment);
     for (GroupView group : groups) {
       if (group.kind() == GroupKind.KV) {
-        Source source = new Source(service, group.id());
-        feeds.put(source, new EventFeed(source, environment, loop));
+        feeds.put(group.id(), new EventFeed(service, group.id(), this.loop));
       }
     }
   }
@@ -83,6 +60,13 @@ public final class KeyFeeds implements AutoCloseable {
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
     return new KeyWatch(this, range, from, listener);
+  }
+
+  /** Reads a group's newest position, after every write that was answered. */
+  CompletableFuture<MvccAnswer> state(int group) {
+    return service.execute(
+        new MvccRequest.Read(group, STATE, Consistency.LINEARIZABLE, 0, false),
+        CallOptions.DEFAULT);
   }
 
   /** Returns false when the balancer is closing. */

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.watch;
 
-import dev.flotilla.balancer.watch.KeyFeeds.Source;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
@@ -8,6 +7,7 @@ import dev.flotilla.range.KeyInterval;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -52,7 +52,7 @@ public final class KeyWatch {
   private final KeyInterval range;
   private final Listener listener;
   private final Map<Integer, Long> positions = new TreeMap<>();
-  private final Map<Source, Part> watchers = new HashMap<>();
+  private final Map<Integer, Part> watchers = new HashMap<>();
   private boolean closed;
 
   KeyWatch(KeyFeeds feeds, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
@@ -63,11 +63,11 @@ public final class KeyWatch {
   }
 
   private final class Part extends Watcher {
-    private final Source source;
+    private final int group;
 
-    Part(Source source, long next) {
+    Part(int group, long next) {
       super(range, false, next);
-      this.source = source;
+      this.group = group;
     }
 
     @Override
@@ -81,7 +81,7 @@ public final class KeyWatch {
         fail();
         return true;
       }
-      positions.put(source.group(), upTo + 1);
+      positions.put(group, upTo + 1);
       listener.changed(events, position());
       return true;
     }
@@ -93,9 +93,9 @@ public final class KeyWatch {
 
     @Override
     protected void compacted(long compactRevision) {
-      positions.remove(source.group());
-      watchers.remove(source);
-      join(source, true);
+      positions.remove(group);
+      watchers.remove(group);
+      join(group, true);
     }
   }
 
@@ -112,64 +112,53 @@ public final class KeyWatch {
 
   private void joinAll() {
     // Groups that are gone have no part in the position.
-    positions.keySet().retainAll(feeds.feeds.keySet().stream().map(Source::group).toList());
-    feeds.feeds.keySet().forEach(source -> join(source, false));
-    reportProgress();
+    positions.keySet().retainAll(feeds.feeds.keySet());
+    feeds.feeds.keySet().forEach(group -> join(group, false));
+    feeds.loop.after(PROGRESS_NANOS, this::reportProgress);
   }
 
   /** Asks until the group answers: the other groups' changes come meanwhile. */
-  private void join(Source source, boolean missed) {
-    source
-        .state()
-        .whenComplete((now, error) ->
-            feeds.loop.execute(() -> {
-              if (!closed && error == null) {
-                join(source, now, missed);
-              } else if (!closed) {
-                feed(source).later(() -> join(source, missed));
-              }
-            }));
+  private void join(int group, boolean missed) {
+    feeds.loop.whenDone(
+        feeds.state(group),
+        (answer, _) -> {
+          if (!closed && answer instanceof MvccAnswer.Read now) {
+            join(group, now, missed);
+          } else if (!closed) {
+            feeds.loop.retry(() -> join(group, missed));
+          }
+        });
   }
 
-  private void join(Source source, MvccAnswer.Read now, boolean missed) {
-    if (closed) {
-      return;
-    }
-    long next = positions.computeIfAbsent(source.group(), _ -> now.result().getRevision() + 1);
-    Part watcher = new Part(source, next);
-    watchers.put(source, watcher);
+  private void join(int group, MvccAnswer.Read now, boolean missed) {
+    long next = positions.computeIfAbsent(group, _ -> now.result().getRevision() + 1);
+    Part watcher = new Part(group, next);
+    watchers.put(group, watcher);
     if (missed) {
       listener.missed(position());
     } else if (watchers.size() == feeds.feeds.size()) {
       listener.reached(position());
     }
-    feed(source).add(watcher, now);
+    feed(group).add(watcher, now);
   }
 
-  private EventFeed feed(Source source) {
-    return java.util.Objects.requireNonNull(feeds.feeds.get(source));
+  private EventFeed feed(int group) {
+    return Objects.requireNonNull(feeds.feeds.get(group));
   }
 
   private void reportProgress() {
-    feeds
-        .environment
-        .timer()
-        .after(
-            PROGRESS_NANOS,
-            () ->
-                feeds.loop.execute(() -> {
-                  if (!closed) {
-                    watchers.forEach((source, watcher) -> {
-                      if (watcher.isLive()) {
-                        positions.merge(source.group(), feed(source).nextRevision(), Math::max);
-                      }
-                    });
-                    if (watchers.size() == feeds.feeds.size() && listener.isReady()) {
-                      listener.reached(position());
-                    }
-                    reportProgress();
-                  }
-                }));
+    if (closed) {
+      return;
+    }
+    watchers.forEach((group, watcher) -> {
+      if (watcher.isLive()) {
+        positions.merge(group, feed(group).nextRevision(), Math::max);
+      }
+    });
+    if (watchers.size() == feeds.feeds.size() && listener.isReady()) {
+      listener.reached(position());
+    }
+    feeds.loop.after(PROGRESS_NANOS, this::reportProgress);
   }
 
   private WatchPosition position() {
@@ -178,7 +167,7 @@ public final class KeyWatch {
 
   /** Goes on when the listener is ready again. May be called by any thread. */
   public void resume() {
-    feeds.loop.execute(() -> watchers.forEach((source, watcher) -> feed(source).resume(watcher)));
+    feeds.loop.execute(() -> watchers.forEach((group, watcher) -> feed(group).resume(watcher)));
   }
 
   /** Ends the watch. May be called by any thread. */
@@ -196,7 +185,7 @@ public final class KeyWatch {
   private void end() {
     closed = true;
     feeds.forget(this);
-    watchers.forEach((source, watcher) -> feed(source).remove(watcher));
+    watchers.forEach((group, watcher) -> feed(group).remove(watcher));
     watchers.clear();
   }
 }

@@ -6,13 +6,17 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.User;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
 final class AccessRulesTest {
   private final AccessRules rules = new AccessRules(TestAccess.table());
-  private final AccessControl control = new AccessControl(() -> rules);
+  private final AccessControl control = new AccessControl(() -> rules, null);
 
   @Test
   void aTokenIsAcceptedInTheFormsThatClientsSend() {
@@ -20,6 +24,18 @@ final class AccessRulesTest {
         new String[] {"Bearer reader", "bearer  reader", "reader", basic("reader:reader")}) {
       assertThat(control.identify(rules, sent).map(Principal::user)).hasValue("reader");
     }
+  }
+
+  /** gRPC answers an exception of a service with UNKNOWN, and logs its stack trace. */
+  @Test
+  void tooManyPasswordsFailTheFutureAndThrowNothing() {
+    List<CompletableFuture<?>> hashes = new ArrayList<>();
+    do {
+      hashes.add(control.hash("secret"));
+    } while (!hashes.getLast().isCompletedExceptionally() && hashes.size() < 1_000);
+    hashes.forEach(hash -> hash.cancel(false));
+
+    assertThat(hashes.getLast().exceptionNow()).isInstanceOf(RejectedExecutionException.class);
   }
 
   @Test

@@ -23,9 +23,9 @@ import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.testing.Fuzzer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -101,7 +101,7 @@ final class JwtVerifierTest {
     Gate gate =
         new Gate(
             new NoGroups(),
-            GateLimits.defaults(),
+            TestGates.LIMITS,
             access,
             new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, meters),
             meters);

@@ -3,7 +3,7 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.cluster.ClusterEvent.Kind;
 import dev.flotilla.client.cluster.ClusterEvent.Severity;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
@@ -97,7 +97,7 @@ final class AccessTableTest {
     return BalancerApi.routes(
             KV,
             "test",
-            new Gate(KV, Door.LIMITS, new SimpleMeterRegistry()),
+            TestGates.open(KV, Door.LIMITS, new SimpleMeterRegistry()),
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
             Door.feeds(KV),
             DOOR.operator.door())

@@ -91,7 +91,7 @@ final class Door implements AutoCloseable {
         new Gate(
             kv,
             limits,
-            new AccessControl(access),
+            new AccessControl(access, null),
             new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry),
             registry);
     Routes routes = BalancerApi.routes(kv, "test", gate, registry, feeds(kv), operator);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.KvRequest;
@@ -28,7 +29,7 @@ final class HttpFuzzTest {
   private static final FakeOperator OPERATOR = new FakeOperator(KV);
   private static final PrometheusMeterRegistry METERS =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private static final Gate GATE = new Gate(KV, Door.LIMITS, METERS);
+  private static final Gate GATE = TestGates.open(KV, Door.LIMITS, METERS);
   private static final Routes ROUTES =
       BalancerApi.routes(KV, "test", GATE, METERS, Door.feeds(KV), OPERATOR.door());
 

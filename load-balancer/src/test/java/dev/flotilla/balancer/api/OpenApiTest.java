@@ -3,8 +3,8 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
@@ -56,7 +56,7 @@ final class OpenApiTest {
     return BalancerApi.routes(
             KV,
             "test",
-            new Gate(KV, Door.LIMITS, new SimpleMeterRegistry()),
+            TestGates.open(KV, Door.LIMITS, new SimpleMeterRegistry()),
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
             Door.feeds(KV),
             operator)

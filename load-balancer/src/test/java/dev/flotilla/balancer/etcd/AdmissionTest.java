@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.LockGrpc;
 import dev.flotilla.proto.etcd.v3.LockRequest;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 final class AdmissionTest {
   /** A caller may have one operation in flight. */
   private final Gate gate =
-      new Gate(
+      TestGates.open(
           new NoGroups(),
           new GateLimits(64, 64, 4, 1, Duration.ofSeconds(5)),
           new SimpleMeterRegistry());

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace.Trouble;
-import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
@@ -153,8 +152,7 @@ final class EtcdLeaseTest {
     EtcdStore store =
         new EtcdStore(
             etcd.keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
-    EventFeed feed = new EventFeed(store, world.environment(1), world::execute);
-    return new LeaseRenewals(store, world::execute, feed::later);
+    return new LeaseRenewals(store, world.loop(1));
   }
 
   @Test

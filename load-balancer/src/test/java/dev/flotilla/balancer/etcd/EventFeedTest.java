@@ -32,7 +32,7 @@ final class EventFeedTest {
   private final ManualEnvironment world = new ManualEnvironment();
   private final EtcdStore store =
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
-  private final EventFeed feed = new EventFeed(store, world.environment(1), world::execute);
+  private final EventFeed feed = new EventFeed(keyspace, LocalKeyspace.GROUP, world.loop(1));
   private final List<Event> history = new ArrayList<>();
 
   @AfterEach

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace.Trouble;
-import dev.flotilla.balancer.watch.EventFeed;
+import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.Query;
@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Clients that want one lock through two balancers, and may hang up at any moment. */
 final class LockWaiterTest {
   private static final long SECOND = 1_000_000_000L;
+  private static final Pass PASS = TestGates.pass();
   private static final ByteString NAME = ByteString.copyFromUtf8("L");
 
   private final LocalKeyspace keyspace = new LocalKeyspace();
@@ -35,15 +36,9 @@ final class LockWaiterTest {
   }
 
   private LockQueues balancer(long seed) {
-    RouterEnvironment environment = world.environment(seed);
     EtcdStore store =
         new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
-    return new LockQueues(
-        store,
-        new EventFeed(store, environment, world::execute),
-        new OpenCalls(store, environment, world::execute),
-        world::execute,
-        environment);
+    return new LockQueues(new OpenCalls(store, world.loop(seed)));
   }
 
   /** Has one lease, and one call at a time. */
@@ -63,7 +58,7 @@ final class LockWaiterTest {
       call = new Call(this);
       new LockWaiter<>(
           balancer,
-          new EtcdCall(null, null, false),
+          new EtcdCall(PASS, null, false),
           call,
           NAME,
           ByteString.copyFromUtf8(value),

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.watch.TaskLoop;
 import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -27,6 +28,10 @@ public final class ManualEnvironment {
           return () -> timers.remove(timer);
         },
         new SplittableRandom(seed));
+  }
+
+  public TaskLoop loop(long seed) {
+    return new TaskLoop(this::execute, environment(seed));
   }
 
   public void execute(Runnable task) {

@@ -7,6 +7,7 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
@@ -27,7 +28,7 @@ final class RangeCallTest {
 
   /** A caller has room for an answer of 16 MiB, the least that there is. */
   private final Gate gate =
-      new Gate(
+      TestGates.open(
           new NoGroups(),
           new GateLimits(64, 64, 8, 1, Duration.ofSeconds(5)),
           new SimpleMeterRegistry());

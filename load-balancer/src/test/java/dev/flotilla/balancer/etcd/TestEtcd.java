@@ -5,8 +5,8 @@ import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Network;
@@ -54,8 +54,8 @@ final class TestEtcd implements AutoCloseable {
     Gate gate =
         new Gate(
             new NoGroups(),
-            GateLimits.defaults(),
-            new AccessControl(access),
+            TestGates.LIMITS,
+            new AccessControl(access, null),
             new AuditTrail(audit, lines, meters),
             meters);
     services =

@@ -3,9 +3,8 @@ package dev.flotilla.balancer.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.watch.EventFeed;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
@@ -22,11 +21,9 @@ final class WatchStreamTest {
 
   private final LocalKeyspace keyspace = new LocalKeyspace();
   private final ManualEnvironment world = new ManualEnvironment();
-  private final RouterEnvironment environment = world.environment(1);
   private final EtcdStore store =
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
-  private final EventFeed feed = new EventFeed(store, environment, world::execute);
-  private final OpenCalls calls = new OpenCalls(store, environment, world::execute);
+  private final OpenCalls calls = new OpenCalls(store, world.loop(1));
   private final Network network = new Network(1, 32, 8 * MEGABYTE);
 
   @AfterEach
@@ -39,11 +36,8 @@ final class WatchStreamTest {
     FakeClient<WatchResponse> client = new FakeClient<>();
     WatchStream stream =
         new WatchStream(
-            store,
-            feed,
             calls,
-            world::execute,
-            new EtcdCall(null, null, false),
+            new EtcdCall(TestGates.pass(), null, false),
             client,
             network.replies().open(client::hangUp));
     stream.onNext(

@@ -67,8 +67,8 @@ final class AuditTrailTest {
   private Gate gate(AuditTrail.Options options, AuditTrail.Sink sink) {
     return new Gate(
         new NoGroups(),
-        GateLimits.defaults(),
-        new AccessControl(new TestAccess()),
+        TestGates.LIMITS,
+        new AccessControl(new TestAccess(), null),
         new AuditTrail(options, sink, meters),
         meters);
   }

@@ -17,7 +17,7 @@ final class PassTest {
   private static final int MEGABYTE = 1 << 20;
 
   private final Gate gate =
-      new Gate(new NoGroups(), GateLimits.defaults(), new SimpleMeterRegistry());
+      TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
 
   /** A read of many pages goes on for a moment after its caller has hung up. */
   @Test

@@ -6,6 +6,7 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.Routes.Route;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -24,7 +25,7 @@ final class HttpConnectionTest {
 
   private final List<CompletableFuture<WebResponse>> handling = new ArrayList<>();
   private final Gate gate =
-      new Gate(
+      TestGates.open(
           new NoGroups(),
           new GateLimits(64, 64, 8, 1 << 20, Duration.ofSeconds(5)),
           new SimpleMeterRegistry());

@@ -9,9 +9,9 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A connection without a socket, whose time the test decides. Everything runs on its thread. */
 public final class TestConnection implements AutoCloseable {
@@ -19,19 +19,13 @@ public final class TestConnection implements AutoCloseable {
 
   public TestConnection(Routes routes, Gate gate) {
     channel.freezeTime();
-    HttpServices services =
-        new HttpServices(
-            routes,
-            new SiteCheck(Set.of()),
-            Set.of("proxy"),
-            gate,
-            new Refusals(new SimpleMeterRegistry()),
-            ImmediateEventExecutor.INSTANCE,
-            () -> channel.eventLoop().ticker().nanoTime(),
-            new AtomicBoolean());
+    HttpOptions options = HttpOptions.of("127.0.0.1", 0, Duration.ZERO);
+    HttpConnections port =
+        new HttpConnections(
+            options, routes, gate, new SimpleMeterRegistry(), ImmediateEventExecutor.INSTANCE);
     HttpConnection connection =
         new HttpConnection(
-            services, new RequestCallers(gate, services.proxies(), "proxy", () -> null), channel);
+            port, new RequestCallers(gate, Set.of("proxy"), "proxy", channel), channel);
     channel.pipeline().addLast(connection);
     connection.channelActive(channel.pipeline().lastContext());
   }

@@ -18,7 +18,7 @@ final class FeedTest {
   void itemsAreNumberedAndThoseSeenAreNotToldAgain() {
     feed.add(event(Kind.LEADER, "n1", 1, "n1 leads"));
     feed.add(event(Kind.LEADER, "n2", 2, "n2 leads"));
-    assertThat(feed.after(0)).extracting(FeedItem::id).containsExactly(1L, 2L);
+    assertThat(feed.after(0)).extracting(Feed.Item::id).containsExactly(1L, 2L);
     assertThat(feed.after(1)).extracting(item -> item.event().text()).containsExactly("n2 leads");
     assertThat(feed.after(2)).isEmpty();
   }

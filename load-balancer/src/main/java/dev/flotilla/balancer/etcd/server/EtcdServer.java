@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd.server;
 
 import dev.flotilla.balancer.etcd.Admission;
+import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpConnections;
 import dev.flotilla.balancer.http.HttpOptions;
@@ -59,18 +60,19 @@ public final class EtcdServer implements AutoCloseable {
    * Binds and serves.
    *
    * @param options where to listen, and who may call by which name
+   * @param etcd answers the pages for probes and metrics
    * @throws IOException when the address cannot be bound
    */
   public static EtcdServer start(
       HttpOptions options,
+      EtcdServices etcd,
       List<ServerServiceDefinition> services,
       Gate gate,
       Network network,
       MeterRegistry registry)
       throws IOException {
-    LocalMethods methods = new LocalMethods(services);
-    List<Route> routes = new ArrayList<>(Pages.routes(methods));
-    routes.addAll(JsonGateway.routes(methods));
+    List<Route> routes = new ArrayList<>(Pages.routes(etcd));
+    routes.addAll(JsonGateway.routes(services));
     HttpConnections http =
         new HttpConnections(options, new Routes(routes, JsonErrors::of), gate, registry);
     Credentials credentials = options.credentials();
@@ -89,8 +91,7 @@ public final class EtcdServer implements AutoCloseable {
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
-            .intercept(new Admission(gate))
-            .intercept(new CallerCertificate(gate.access())); // runs first
+            .intercept(new Admission(gate));
     services.stream().map(SmallRequests::limit).forEach(builder::addService);
     try {
       return new EtcdServer(builder.build().start(), http, options.drain());

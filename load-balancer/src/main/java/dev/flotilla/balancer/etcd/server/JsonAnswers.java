@@ -9,13 +9,21 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/** Makes an HTTP response of a call's answers. */
-abstract sealed class JsonAnswers implements LocalCall.Answers<Message> {
+/** Makes an HTTP response of a call's answers. Called from any thread, one at a time. */
+abstract sealed class JsonAnswers {
   final CompletableFuture<WebResponse> response = new CompletableFuture<>();
 
-  final CompletableFuture<WebResponse> response() {
-    return response;
+  abstract void message(Message message);
+
+  abstract void end(Status status);
+
+  /** Whether the caller has taken most of what was sent. */
+  boolean isReady() {
+    return true;
   }
+
+  /** Sets what to call when {@link #isReady} is true again. */
+  void onReady(Runnable action) {}
 
   /** The caller has hung up. Ends the response, so that its request is released. */
   void abandon() {
@@ -28,7 +36,7 @@ abstract sealed class JsonAnswers implements LocalCall.Answers<Message> {
     private static final int MAX_LOOP_BYTES = 256 << 10;
 
     @Override
-    public void message(Message message) {
+    void message(Message message) {
       if (message.getSerializedSize() <= MAX_LOOP_BYTES) {
         response.complete(json(message));
       } else {
@@ -41,15 +49,10 @@ abstract sealed class JsonAnswers implements LocalCall.Answers<Message> {
     }
 
     @Override
-    public void end(Status status) {
+    void end(Status status) {
       if (!status.isOk()) {
         response.complete(JsonErrors.response(status));
       }
-    }
-
-    @Override
-    public boolean isReady() {
-      return true;
     }
   }
 
@@ -59,12 +62,12 @@ abstract sealed class JsonAnswers implements LocalCall.Answers<Message> {
     private boolean begun;
 
     @Override
-    public void onReady(Runnable action) {
+    void onReady(Runnable action) {
       body.onReady(action);
     }
 
     @Override
-    public void message(Message message) {
+    void message(Message message) {
       if (!begun) {
         begun = true;
         response.complete(new WebResponse(200).chunks(WebResponse.JSON, body));
@@ -73,7 +76,7 @@ abstract sealed class JsonAnswers implements LocalCall.Answers<Message> {
     }
 
     @Override
-    public void end(Status status) {
+    void end(Status status) {
       if (!begun) {
         response.complete(
             status.isOk()
@@ -97,7 +100,7 @@ abstract sealed class JsonAnswers implements LocalCall.Answers<Message> {
     }
 
     @Override
-    public boolean isReady() {
+    boolean isReady() {
       return body.isReady();
     }
   }

@@ -5,8 +5,6 @@ import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebResponse;
 import io.grpc.Status;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Errors as etcd's JSON gateway writes them. */
@@ -47,11 +45,7 @@ final class JsonErrors {
   /** What the HTTP server itself refuses. */
   static WebResponse of(HttpProblem problem) {
     return switch (problem.status()) {
-      case 404, 405 ->
-          new WebResponse(problem.status())
-              .body(
-                  "text/plain; charset=utf-8",
-                  ByteBuffer.wrap((problem.sentence() + "\n").getBytes(StandardCharsets.UTF_8)));
+      case 404, 405 -> WebResponse.text(problem.status(), problem.sentence() + "\n");
       // Clients with a password log in again after this.
       case 401 ->
           response(Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token"));

@@ -9,12 +9,13 @@ import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import io.grpc.Context;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -25,16 +26,20 @@ final class JsonGateway {
   /** Base64 makes four characters of three bytes; the rest is for names and small fields. */
   private static final int MAX_BODY_BYTES = EtcdServer.MAX_MESSAGE_BYTES / 3 * 4 + (64 << 10);
 
-  private static final Metadata.Key<String> NEEDS_LEADER =
-      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-
   private JsonGateway() {}
 
   /** A route for each path whose method is served. */
-  static List<Route> routes(LocalMethods methods) {
+  static List<Route> routes(List<ServerServiceDefinition> services) {
+    Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+    services.stream()
+        .flatMap(service -> service.getMethods().stream())
+        .forEach(method -> methods.put(method.getMethodDescriptor().getFullMethodName(), method));
     List<Route> routes = new ArrayList<>();
     for (Map.Entry<String, MethodDescriptor<?, ?>> path : JsonPaths.METHODS.entrySet()) {
-      ServerMethodDefinition<Message, Message> method = methods.find(path.getValue());
+      @SuppressWarnings("unchecked") // all services speak protobuf
+      var method =
+          (ServerMethodDefinition<Message, Message>)
+              methods.get(path.getValue().getFullMethodName());
       if (method != null) {
         Handler.Async handler = request -> answer(method, request);
         routes.add(
@@ -92,25 +97,17 @@ final class JsonGateway {
     }
     JsonAnswers answers =
         method.getType().serverSendsOneMessage() ? new JsonAnswers.One() : new JsonAnswers.Many();
-    LocalCall<Message, Message> call =
-        new LocalCall<>(
-            method,
-            messages,
-            Context.ROOT.withValue(Admission.PASS, request.pass()).withCancellation(),
-            answers);
+    Context context =
+        Admission.context(Context.ROOT, request.pass(), request.header("Grpc-Metadata-hasleader"));
+    LocalCall call = new LocalCall(method, messages, context.withCancellation(), answers);
     if (waits) {
       request.onHangUp(() -> {
         call.cancel();
         answers.abandon();
       });
     }
-    Metadata headers = new Metadata();
-    String needsLeader = request.header("Grpc-Metadata-hasleader");
-    if (needsLeader != null) {
-      headers.put(NEEDS_LEADER, needsLeader);
-    }
-    call.start(definition.getServerCallHandler(), headers);
-    return answers.response();
+    call.start(definition.getServerCallHandler());
+    return answers.response;
   }
 
   private static Message prototype(MethodDescriptor<Message, Message> method) {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -18,32 +19,19 @@ import org.slf4j.LoggerFactory;
  * A gRPC call inside this process: a service executes it as if it had come over the network. All
  * requests are there from the beginning.
  */
-final class LocalCall<Q, A> extends ServerCall<Q, A> {
+final class LocalCall extends ServerCall<Message, Message> {
   private static final Logger log = LoggerFactory.getLogger(LocalCall.class);
 
-  /** Receives what the service answers. The service calls it from any thread, one at a time. */
-  interface Answers<A> {
-    void message(A message);
-
-    void end(Status status);
-
-    /** Whether the caller has taken most of what was sent. */
-    boolean isReady();
-
-    /** Tells whom to call when {@link #isReady} is true again. */
-    default void onReady(Runnable action) {}
-  }
-
-  private final MethodDescriptor<Q, A> method;
-  private final Iterator<Q> requests;
-  private final Answers<A> answers;
+  private final MethodDescriptor<Message, Message> method;
+  private final Iterator<Message> requests;
+  private final JsonAnswers answers;
   private final Context.CancellableContext context;
 
   /** The service is told one thing at a time. */
   private final SynchronizationContext events = new SynchronizationContext(this::failed);
 
   // Used within events.
-  private ServerCall.@Nullable Listener<Q> service;
+  private @Nullable Listener<Message> service;
   private int wanted;
   private boolean halfClosed;
 
@@ -54,10 +42,10 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
    * @param context of the call; cancelled when it ends
    */
   LocalCall(
-      MethodDescriptor<Q, A> method,
-      List<Q> requests,
+      MethodDescriptor<Message, Message> method,
+      List<Message> requests,
       Context.CancellableContext context,
-      Answers<A> answers) {
+      JsonAnswers answers) {
     this.method = method;
     this.requests = requests.iterator();
     this.context = context;
@@ -65,9 +53,9 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
     answers.onReady(this::ready);
   }
 
-  void start(ServerCallHandler<Q, A> handler, Metadata headers) {
+  void start(ServerCallHandler<Message, Message> handler) {
     events.execute(() -> {
-      service = Contexts.interceptCall(context, this, headers, handler);
+      service = Contexts.interceptCall(context, this, new Metadata(), handler);
       service.onReady();
       deliver();
     });
@@ -76,8 +64,8 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
   /** The caller has hung up. */
   void cancel() {
     events.execute(() -> {
-      ServerCall.Listener<Q> listener = service;
-      if (!ended && !cancelled && listener != null) {
+      Listener<Message> listener = service;
+      if (isOpen() && listener != null) {
         cancelled = true;
         context.cancel(null);
         listener.onCancel();
@@ -85,10 +73,14 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
     });
   }
 
+  private boolean isOpen() {
+    return !ended && !cancelled;
+  }
+
   private void ready() {
     events.execute(() -> {
-      ServerCall.Listener<Q> listener = service;
-      if (!ended && !cancelled && listener != null) {
+      Listener<Message> listener = service;
+      if (isOpen() && listener != null) {
         listener.onReady();
       }
     });
@@ -103,12 +95,12 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
   }
 
   private void deliver() {
-    ServerCall.Listener<Q> listener = service;
-    while (listener != null && !ended && !cancelled && wanted > 0 && requests.hasNext()) {
+    Listener<Message> listener = service;
+    while (listener != null && isOpen() && wanted > 0 && requests.hasNext()) {
       wanted--;
       listener.onMessage(requests.next());
     }
-    if (listener != null && !ended && !cancelled && !halfClosed && !requests.hasNext()) {
+    if (listener != null && isOpen() && !halfClosed && !requests.hasNext()) {
       halfClosed = true;
       listener.onHalfClose();
     }
@@ -116,15 +108,15 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
 
   @Override
   public boolean isReady() {
-    return !ended && !cancelled && answers.isReady();
+    return isOpen() && answers.isReady();
   }
 
   @Override
   public void sendHeaders(Metadata headers) {}
 
   @Override
-  public void sendMessage(A message) {
-    if (!ended && !cancelled) {
+  public void sendMessage(Message message) {
+    if (isOpen()) {
       answers.message(message);
     }
   }
@@ -137,7 +129,7 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
     ended = true;
     answers.end(status);
     events.execute(() -> {
-      ServerCall.Listener<Q> listener = service;
+      Listener<Message> listener = service;
       if (listener != null) {
         listener.onComplete();
       }
@@ -156,7 +148,7 @@ final class LocalCall<Q, A> extends ServerCall<Q, A> {
   }
 
   @Override
-  public MethodDescriptor<Q, A> getMethodDescriptor() {
+  public MethodDescriptor<Message, Message> getMethodDescriptor() {
     return method;
   }
 }

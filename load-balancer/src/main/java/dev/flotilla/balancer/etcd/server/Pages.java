@@ -1,60 +1,37 @@
 package dev.flotilla.balancer.etcd.server;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
-import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.proto.etcd.v3.KVGrpc;
-import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
-import dev.flotilla.proto.etcd.v3.StatusRequest;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** etcd's pages for probes, clients that ask for a version, and Prometheus. */
 final class Pages {
-  private static final String TEXT = "text/plain; charset=utf-8";
 
-  private final LocalMethods methods;
+  private Pages() {}
 
-  private Pages(LocalMethods methods) {
-    this.methods = methods;
-  }
-
-  static List<Route> routes(LocalMethods methods) {
-    Pages pages = new Pages(methods);
+  static List<Route> routes(EtcdServices etcd) {
     return List.of(
-        page("/health", Level.ANYONE, pages::health),
-        page("/version", Level.ANYONE, pages::version),
-        page("/metrics", Level.OBSERVE, pages::metrics));
+        page("/health", Level.ANYONE, _ -> etcd.isHealthy().thenApply(Pages::health)),
+        page("/version", Level.ANYONE, _ -> version()),
+        page("/metrics", Level.OBSERVE, _ -> metrics(etcd)));
   }
 
   private static Route page(String path, Level level, Handler.Async handler) {
     return new Route("GET", path, 0, false, level, handler, JsonErrors::of);
   }
 
-  /** Healthy is who can read what was written last. */
-  private CompletableFuture<WebResponse> health(WebRequest request) {
-    RangeRequest read =
-        RangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("health"))
-            .setKeysOnly(true)
-            .build();
-    return methods
-        .call(KVGrpc.getRangeMethod(), read)
-        .handle((_, failure) ->
-            text(failure == null ? 200 : 503, "{\"health\":\"" + (failure == null) + "\"}"));
+  private static WebResponse health(boolean healthy) {
+    return WebResponse.text(healthy ? 200 : 503, "{\"health\":\"" + healthy + "\"}");
   }
 
   /** Clients make numbers of the parts between the dots. */
-  private CompletableFuture<WebResponse> version(WebRequest request) {
+  private static CompletableFuture<WebResponse> version() {
     String version = EtcdServices.VERSION;
     return CompletableFuture.completedFuture(
         WebResponse.json(
@@ -65,12 +42,11 @@ final class Pages {
   }
 
   /** The figures that dashboards for etcd show. All others are on the balancer's own page. */
-  private CompletableFuture<WebResponse> metrics(WebRequest request) {
-    return methods
-        .call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+  private static CompletableFuture<WebResponse> metrics(EtcdServices etcd) {
+    return etcd.status()
         .exceptionally(_ -> StatusResponse.getDefaultInstance())
         .thenApply(status ->
-            text(
+            WebResponse.text(
                 200,
                 """
                 # TYPE etcd_server_has_leader gauge
@@ -87,10 +63,5 @@ final class Pages {
                         status.getRaftIndex(),
                         status.getRaftAppliedIndex(),
                         status.getDbSize())));
-  }
-
-  private static WebResponse text(int status, String text) {
-    return new WebResponse(status)
-        .body(TEXT, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
   }
 }

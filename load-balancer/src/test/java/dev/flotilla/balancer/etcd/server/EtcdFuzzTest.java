@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -29,7 +29,7 @@ final class EtcdFuzzTest {
 
   private final Network network = new Network(1);
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-  private final Gate gate = new Gate(new NoGroups(), GateLimits.defaults(), meters);
+  private final Gate gate = TestGates.open(new NoGroups(), TestGates.LIMITS, meters);
 
   @AfterEach
   void close() {
@@ -87,8 +87,7 @@ final class EtcdFuzzTest {
                 still,
                 loop,
                 network)) {
-      Routes routes =
-          new Routes(JsonGateway.routes(new LocalMethods(services.definitions())), JsonErrors::of);
+      Routes routes = new Routes(JsonGateway.routes(services.definitions()), JsonErrors::of);
       try (TestConnection connection = new TestConnection(routes, gate)) {
         connection.send(request(LEASE));
         connection.send(request(KEY));

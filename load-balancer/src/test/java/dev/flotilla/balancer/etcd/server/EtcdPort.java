@@ -6,8 +6,8 @@ import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -43,8 +43,8 @@ public final class EtcdPort implements AutoCloseable {
     this.gate =
         new Gate(
             new NoGroups(),
-            GateLimits.defaults(),
-            new AccessControl(access),
+            TestGates.LIMITS,
+            new AccessControl(access, null),
             new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry),
             registry);
     this.services =
@@ -67,6 +67,7 @@ public final class EtcdPort implements AutoCloseable {
       server =
           EtcdServer.start(
               HttpOptions.of("127.0.0.1", 0, Duration.ofSeconds(1)),
+              services,
               definitions,
               gate,
               network,

@@ -1,0 +1,38 @@
+package dev.flotilla.balancer.watch;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+
+/**
+ * An event loop with a timer. The state of watches, locks and renewals is confined to one.
+ *
+ * @param executor runs tasks one after another
+ */
+public record TaskLoop(Executor executor, RouterEnvironment environment) implements Executor {
+  static final long RETRY_NANOS = 50_000_000L;
+
+  @Override
+  public void execute(Runnable task) {
+    executor.execute(task);
+  }
+
+  public long nanoTime() {
+    return environment.ticker().nanoTime();
+  }
+
+  public void after(long delayNanos, Runnable task) {
+    environment.timer().after(delayNanos, () -> execute(task));
+  }
+
+  /** Runs a task after a short pause. */
+  public void retry(Runnable task) {
+    after(RETRY_NANOS, task);
+  }
+
+  /** Like {@code whenCompleteAsync}, but an exception of the action reaches the loop's log. */
+  public <T> void whenDone(CompletableFuture<T> future, BiConsumer<T, Throwable> action) {
+    var _ = future.whenComplete((value, error) -> execute(() -> action.accept(value, error)));
+  }
+}

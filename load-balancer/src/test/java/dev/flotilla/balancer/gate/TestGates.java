@@ -1,0 +1,25 @@
+package dev.flotilla.balancer.gate;
+
+import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.client.routing.KvService;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+
+/** Gates at which everybody may do everything. */
+public final class TestGates {
+  public static final GateLimits LIMITS = GateLimits.of(4_096, 1 << 20, Duration.ofSeconds(5));
+
+  private TestGates() {}
+
+  public static Gate open(KvService service, GateLimits limits, MeterRegistry registry) {
+    AuditTrail audit = new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry);
+    return new Gate(service, limits, new AccessControl(AccessSource.OPEN, null), audit, registry);
+  }
+
+  public static Pass pass() {
+    Gate gate = open(new NoGroups(), LIMITS, new SimpleMeterRegistry());
+    return gate.enter(gate.connect("somebody"));
+  }
+}
