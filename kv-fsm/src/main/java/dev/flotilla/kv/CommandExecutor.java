@@ -6,9 +6,11 @@ import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
@@ -22,30 +24,30 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Checks run in this order: valid command; slot owned now, when the command is applied, not when
  * it was sent; size limits; duplicate; condition. Answers of the checks before the duplicate check
- * are not stored in the session.
+ * are not stored in the session: a retry fails again, or goes to the slot's owner.
  */
 final class CommandExecutor {
-  /** Leaves a slot room to count on. */
+  /** Keeps a slot's later revisions far from overflow. */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
 
   private final KvState state;
   private final SessionTable sessions;
-  private final KeyValues keySpace;
+  private final KeyValues keyValues;
 
-  CommandExecutor(KvState state, SessionTable sessions, KeyValues keySpace) {
+  CommandExecutor(KvState state, SessionTable sessions, KeyValues keyValues) {
     this.state = state;
     this.sessions = sessions;
-    this.keySpace = keySpace;
+    this.keyValues = keyValues;
   }
 
   /**
    * @param fromClient whether a client sent it. Clients may not assign slots: an assignment takes
    *     the keys of all other slots out of service
    */
-  Reply execute(byte[] bytes, boolean fromClient) {
+  CommandResult execute(byte[] bytes, boolean fromClient) {
     Command command = Messages.parse(Command.parser(), bytes);
     if (command == null) {
-      return new Reply.Invalid("not a command");
+      return invalid("not a command");
     }
     return switch (command.getOpCase()) {
       case PUT -> put(command, command.getPut());
@@ -53,15 +55,9 @@ final class CommandExecutor {
       case ADD -> add(command, command.getAdd());
       case TOUCH -> touch(command, command.getTouch());
       case ASSIGN_SLOTS ->
-          fromClient
-              ? new Reply.Invalid("clients may not assign slots")
-              : assign(command.getAssignSlots());
-      case TICK ->
-          new Reply.Administered(
-              state
-                  .slotTable()
-                  .epoch()); // advanceClock() has already applied the entry's timestamp
-      case OP_NOT_SET -> new Reply.Invalid("no operation this version knows");
+          fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
+      case TICK -> withEpoch(Status.STATUS_OK); // the entry's timestamp has advanced the clock
+      case OP_NOT_SET -> invalid("no operation this version knows");
     };
   }
 
@@ -71,52 +67,52 @@ final class CommandExecutor {
     return command != null && (command.hasDelete() || command.hasTick());
   }
 
-  private Reply put(Command command, Put put) {
+  private CommandResult put(Command command, Put put) {
     if (put.getRestoredRevision() < 0 || put.getRestoredRevision() > MAX_RESTORED_REVISION) {
-      return new Reply.Invalid("the revision is out of range");
+      return invalid("the revision is out of range");
     }
     if (!isTimeToLive(put.getTtlMillis())) {
-      return new Reply.Invalid("the time to live is out of range");
+      return invalid("the time to live is out of range");
     }
     return onKey(
         command,
         put.getKey(),
         put.getCondition(),
         put.getValue().size(),
-        (slot, key) -> keySpace.put(slot, key, put));
+        (slot, key) -> keyValues.put(slot, key, put));
   }
 
-  private Reply delete(Command command, Delete delete) {
+  private CommandResult delete(Command command, Delete delete) {
     return onKey(
         command,
         delete.getKey(),
         delete.getCondition(),
         0,
-        (slot, key) -> keySpace.delete(slot, key, delete));
+        (slot, key) -> keyValues.delete(slot, key, delete));
   }
 
-  private Reply touch(Command command, Touch touch) {
+  private CommandResult touch(Command command, Touch touch) {
     if (!isTimeToLive(touch.getTtlMillis())) {
-      return new Reply.Invalid("the time to live is out of range");
+      return invalid("the time to live is out of range");
     }
     return onKey(
         command,
         touch.getKey(),
         touch.getCondition(),
         0,
-        (slot, key) -> keySpace.touch(slot, key, touch));
+        (slot, key) -> keyValues.touch(slot, key, touch));
   }
 
-  private Reply add(Command command, Add add) {
+  private CommandResult add(Command command, Add add) {
     if (!isTimeToLive(add.getTtlMillis())) {
-      return new Reply.Invalid("the time to live is out of range");
+      return invalid("the time to live is out of range");
     }
     return onKey(
         command,
         add.getKey(),
         Condition.getDefaultInstance(),
         DecimalCounter.MAX_BYTES,
-        (slot, key) -> keySpace.add(slot, key, add));
+        (slot, key) -> keyValues.add(slot, key, add));
   }
 
   private static boolean isTimeToLive(long millis) {
@@ -125,36 +121,36 @@ final class CommandExecutor {
 
   @FunctionalInterface
   private interface Effect {
-    Reply.Done apply(int slot, byte[] dataKey);
+    KeyResult apply(int slot, byte[] dataKey);
   }
 
-  private Reply onKey(
+  private CommandResult onKey(
       Command command, ByteString key, Condition condition, int valueBytes, Effect effect) {
     OwnedSlots table = state.slotTable();
     if (key.isEmpty()) {
-      return new Reply.Invalid("the key is empty");
+      return invalid("the key is empty");
     }
     int slot = Slots.of(key.toByteArray());
     if (!table.owns(slot)) {
-      return new Reply.WrongShard(table.epoch());
+      return withEpoch(Status.STATUS_WRONG_SHARD);
     }
     if (key.size() > table.settings().maxKeyBytes()) {
-      return new Reply.Invalid("the key is too long");
+      return invalid("the key is too long");
     }
     if (valueBytes > table.settings().maxValueBytes()) {
-      return new Reply.Invalid("the value is too long");
+      return invalid("the value is too long");
     }
     if (isSwitchedOff(condition)) {
-      return new Reply.Invalid("the condition is set to false");
+      return invalid("the condition is set to false");
     }
     byte[] dataKey = KeyCodec.data(slot, key);
     if (command.getClientIdHigh() == 0 && command.getClientIdLow() == 0) {
-      return effect.apply(slot, dataKey);
+      return effect.apply(slot, dataKey).toProto();
     }
     return once(command, slot, dataKey, effect);
   }
 
-  private Reply once(Command command, int slot, byte[] dataKey, Effect effect) {
+  private CommandResult once(Command command, int slot, byte[] dataKey, Effect effect) {
     SessionTable.Answer answer =
         sessions.once(
             new SessionTable.NumberedCommand(
@@ -164,28 +160,37 @@ final class CommandExecutor {
                 CommandFingerprint.of(command)),
             () -> effect.apply(slot, dataKey).encode());
     return switch (answer) {
-      case SessionTable.Given given -> Reply.Done.decode(given.bytes());
-      case SessionTable.Expired _ -> new Reply.SessionExpired();
-      case SessionTable.Invalid invalid -> new Reply.Invalid(invalid.reason());
+      case SessionTable.Given given -> KeyResult.decode(given.bytes()).toProto();
+      case SessionTable.Expired _ ->
+          CommandResult.newBuilder().setStatus(Status.STATUS_SESSION_EXPIRED).build();
+      case SessionTable.Invalid invalid -> invalid(invalid.reason());
     };
   }
 
-  private Reply assign(AssignSlots assign) {
+  private CommandResult assign(AssignSlots assign) {
     OwnedSlots table = state.slotTable();
     if (assign.getEpoch() <= 0) {
-      return new Reply.Invalid("the epoch is out of range");
+      return invalid("the epoch is out of range");
     }
     if (table.epoch() != 0 && assign.getEpoch() - table.epoch() > 1) {
-      return new Reply.Invalid("the epoch must follow " + table.epoch());
+      return invalid("the epoch must follow " + table.epoch());
     }
     if (assign.getEpoch() > table.epoch()) {
       OwnedSlots assigned = assigned(assign, table.settings());
       if (assigned == null) {
-        return new Reply.Invalid("the slot ranges or settings are out of range");
+        return invalid("the slot ranges or settings are out of range");
       }
       state.assign(assigned);
     }
-    return new Reply.Administered(state.slotTable().epoch());
+    return withEpoch(Status.STATUS_OK);
+  }
+
+  private CommandResult withEpoch(Status status) {
+    return CommandResult.newBuilder().setStatus(status).setEpoch(state.slotTable().epoch()).build();
+  }
+
+  private static CommandResult invalid(String message) {
+    return CommandResult.newBuilder().setStatus(Status.STATUS_INVALID).setMessage(message).build();
   }
 
   private static @Nullable OwnedSlots assigned(AssignSlots assign, KvSettings current) {

@@ -41,8 +41,7 @@ final class KeyCodec {
 
   /** Entry of the index in the order of keys, for this key or the first one from it on. */
   static byte[] ordered(ByteString userKey) {
-    byte[] key = new byte[AREA_BYTES + userKey.size()];
-    RecordKeys.putArea(key, ORDERED);
+    byte[] key = RecordKeys.allocate(ORDERED, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
@@ -70,8 +69,7 @@ final class KeyCodec {
   }
 
   private static byte[] head(int slot, int type, int length) {
-    byte[] key = new byte[length];
-    RecordKeys.putArea(key, slot);
+    byte[] key = RecordKeys.allocate(slot, length - AREA_BYTES);
     key[2] = (byte) type;
     return key;
   }

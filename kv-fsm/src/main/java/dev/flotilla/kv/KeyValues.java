@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.KeyResult.Code;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Condition;
@@ -18,7 +19,7 @@ final class KeyValues {
    */
   static final int MAX_RETURNED_BYTES = 16 << 10;
 
-  private static final Reply.Done ABSENT = new Reply.Done(Reply.Done.Code.OK, 0, false);
+  private static final KeyResult ABSENT = new KeyResult(Code.OK, 0, false);
 
   private final KvState state;
   private final ExpiryIndex expiry;
@@ -28,7 +29,7 @@ final class KeyValues {
     this.expiry = expiry;
   }
 
-  Reply.Done put(int slot, byte[] key, Put put) {
+  KeyResult put(int slot, byte[] key, Put put) {
     DataRecord stored = stored(key);
     DataRecord current = live(stored);
     if (!holds(put.getCondition(), current)) {
@@ -43,31 +44,30 @@ final class KeyValues {
             put.getValue(),
             expiresAt(put.getTtlMillis()),
             put.getRestoredRevision());
-    return new Reply.Done(Reply.Done.Code.OK, revision, current != null);
+    return new KeyResult(Code.OK, revision, current != null);
   }
 
   /** Adds to a counter. An overflow of 64 bits is reported like a violated bound. */
-  Reply.Done add(int slot, byte[] key, Add add) {
+  KeyResult add(int slot, byte[] key, Add add) {
     DataRecord stored = stored(key);
     DataRecord current = live(stored);
     OptionalLong counter =
         current == null ? OptionalLong.of(0) : DecimalCounter.parse(current.value());
     long presentRevision = current == null ? 0 : current.revision();
     if (counter.isEmpty()) {
-      return new Reply.Done(Reply.Done.Code.NOT_A_NUMBER, presentRevision, true);
+      return new KeyResult(Code.NOT_A_NUMBER, presentRevision, true);
     }
     long before = counter.getAsLong();
     long sum = before + add.getDelta();
     boolean overflow = ((before ^ sum) & (add.getDelta() ^ sum)) < 0;
     if (overflow || (add.hasMin() && sum < add.getMin()) || (add.hasMax() && sum > add.getMax())) {
-      return new Reply.Done(
-          Reply.Done.Code.OUT_OF_BOUNDS, presentRevision, current != null, before);
+      return new KeyResult(Code.OUT_OF_BOUNDS, presentRevision, current != null, before);
     }
     long expiresAtMillis =
         current == null ? expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
     long revision =
         write(slot, key, stored, current, DecimalCounter.toBytes(sum), expiresAtMillis, 0);
-    return new Reply.Done(Reply.Done.Code.ADDED, revision, current != null, sum);
+    return new KeyResult(Code.ADDED, revision, current != null, sum);
   }
 
   /** On the replicated clock; 0 = never. */
@@ -91,66 +91,67 @@ final class KeyValues {
     long change = state.nextRevision(slot, restored);
     long revision = restored > (stored == null ? 0 : stored.revision()) ? restored : change;
     long createRevision = current == null ? revision : current.createRevision();
-    unindex(key, stored);
     if (stored != null && current == null) {
       state.history().remove(key, stored.revision()); // it has expired and was not swept yet
     }
     byte[] record = DataRecord.encode(revision, createRevision, change, expiresAtMillis, value);
-    state.replaceDatum(key, stored, record);
+    replace(key, stored, record, expiresAtMillis);
     state.history().put(key, revision, record);
-    index(key, expiresAtMillis);
     return revision;
   }
 
-  private void index(byte[] key, long expiresAtMillis) {
+  /** Replaces or deletes a record, and its entry in the expiry index. */
+  private void replace(
+      byte[] key, @Nullable DataRecord stored, byte @Nullable [] record, long expiresAtMillis) {
+    if (stored != null && stored.expiresAtMillis() != 0) {
+      expiry.remove(stored.expiresAtMillis(), key);
+    }
+    state.replaceDatum(key, stored, record);
     if (expiresAtMillis != 0) {
       expiry.add(expiresAtMillis, key);
     }
   }
 
   /** Deleting an absent key has no effect and uses no revision. */
-  Reply.Done delete(int slot, byte[] key, Delete delete) {
+  KeyResult delete(int slot, byte[] key, Delete delete) {
     DataRecord stored = stored(key);
     DataRecord current = live(stored);
-    Reply.Done refused = refused(delete.getCondition(), delete.getReturnValue(), current);
+    KeyResult refused = refused(delete.getCondition(), delete.getReturnValue(), current);
     if (refused != null || current == null) {
       return refused != null ? refused : ABSENT;
     }
     long revision = state.nextRevision(slot);
-    unindex(key, stored);
-    state.replaceDatum(key, stored, null);
+    replace(key, stored, null, 0);
     state.history().remove(key, revision);
     return delete.getReturnValue()
-        ? Reply.Done.returning(current)
-        : new Reply.Done(Reply.Done.Code.OK, revision, true);
+        ? KeyResult.returning(current)
+        : new KeyResult(Code.OK, revision, true);
   }
 
   /** Gives a key a new time to live. An absent key stays absent. */
-  Reply.Done touch(int slot, byte[] key, Touch touch) {
+  KeyResult touch(int slot, byte[] key, Touch touch) {
     DataRecord stored = stored(key);
     DataRecord current = live(stored);
-    Reply.Done refused = refused(touch.getCondition(), touch.getReturnValue(), current);
+    KeyResult refused = refused(touch.getCondition(), touch.getReturnValue(), current);
     if (refused != null || current == null) {
       return refused != null ? refused : ABSENT;
     }
     long expiresAtMillis = expiresAt(touch.getTtlMillis());
-    unindex(key, stored);
-    state.replaceDatum(key, stored, current.touched(state.nextRevision(slot), expiresAtMillis));
-    index(key, expiresAtMillis);
+    replace(
+        key, stored, current.touched(state.nextRevision(slot), expiresAtMillis), expiresAtMillis);
     return touch.getReturnValue()
-        ? Reply.Done.returning(current)
-        : new Reply.Done(Reply.Done.Code.OK, current.revision(), true);
+        ? KeyResult.returning(current)
+        : new KeyResult(Code.OK, current.revision(), true);
   }
 
   /** Why a command has no effect; null = it has. */
-  private static Reply.@Nullable Done refused(
+  private static @Nullable KeyResult refused(
       Condition condition, boolean returnValue, @Nullable DataRecord current) {
     if (!holds(condition, current)) {
       return conditionFailed(current);
     }
     return returnValue && current != null && current.valueBytes() > MAX_RETURNED_BYTES
-        ? new Reply.Done(
-            Reply.Done.Code.VALUE_TOO_LARGE, current.revision(), true, current.valueBytes())
+        ? new KeyResult(Code.VALUE_TOO_LARGE, current.revision(), true, current.valueBytes())
         : null;
   }
 
@@ -160,8 +161,7 @@ final class KeyValues {
     if (stored == null || stored.expiresAtMillis() != due.atMillis()) {
       throw new IllegalStateException("the expiry index names a key that does not expire then");
     }
-    unindex(due.recordKey(), stored);
-    state.replaceDatum(due.recordKey(), stored, null);
+    replace(due.recordKey(), stored, null, 0);
     state.history().remove(due.recordKey(), stored.revision());
   }
 
@@ -174,12 +174,6 @@ final class KeyValues {
     return stored != null && stored.isLive(state.clockMillis()) ? stored : null;
   }
 
-  private void unindex(byte[] key, @Nullable DataRecord stored) {
-    if (stored != null && stored.expiresAtMillis() != 0) {
-      expiry.remove(stored.expiresAtMillis(), key);
-    }
-  }
-
   private static boolean holds(Condition condition, @Nullable DataRecord current) {
     return switch (condition.getTestCase()) {
       case TEST_NOT_SET -> true;
@@ -189,10 +183,8 @@ final class KeyValues {
     };
   }
 
-  private static Reply.Done conditionFailed(@Nullable DataRecord current) {
-    return new Reply.Done(
-        Reply.Done.Code.CONDITION_FAILED,
-        current == null ? 0 : current.revision(),
-        current != null);
+  private static KeyResult conditionFailed(@Nullable DataRecord current) {
+    return new KeyResult(
+        Code.CONDITION_FAILED, current == null ? 0 : current.revision(), current != null);
   }
 }

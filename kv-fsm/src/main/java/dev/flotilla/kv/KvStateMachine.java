@@ -20,12 +20,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** The engine frequently scans keys whose first two bytes are at least this number. */
   public static final int SCANNED_PREFIX = KeyCodec.ORDERED;
 
-  /** One array, so that an unchanged wish is recognised without comparing bytes. */
+  /** One array, so that an unchanged command is recognised without comparing bytes. */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
   private final KvOptions options;
   private final SessionTable sessions;
-  private final KeyValues keySpace;
+  private final KeyValues keyValues;
   private final CommandExecutor commands;
   private final QueryExecutor queries;
   private volatile KvStats stats;
@@ -35,8 +35,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     super(engine, KvState::new);
     this.options = options;
     sessions = new SessionTable(state(), expiry(), () -> state().slotTable().settings());
-    keySpace = new KeyValues(state(), expiry());
-    commands = new CommandExecutor(state(), sessions, keySpace);
+    keyValues = new KeyValues(state(), expiry());
+    commands = new CommandExecutor(state(), sessions, keyValues);
     queries = new QueryExecutor(engine, state());
     stats = state().stats();
   }
@@ -50,7 +50,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   protected void sweep(ExpiryIndex.Due due) {
     switch (KeyCodec.typeOf(due.recordKey())) {
       case KeyCodec.TYPE_SESSION -> sessions.sweep(due);
-      case KeyCodec.TYPE_DATA -> keySpace.sweep(due);
+      case KeyCodec.TYPE_DATA -> keyValues.sweep(due);
       default -> throw new IllegalStateException("the expiry index names an unknown record");
     }
   }
@@ -61,13 +61,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
-  protected byte[] execute(byte[] command) {
-    return commands.execute(command, true).toProto().toByteArray();
-  }
-
-  @Override
-  protected byte[] executeOwn(byte[] command) {
-    return commands.execute(command, false).toProto().toByteArray();
+  protected byte[] execute(byte[] command, boolean fromClient) {
+    return commands.execute(command, fromClient).toByteArray();
   }
 
   @Override

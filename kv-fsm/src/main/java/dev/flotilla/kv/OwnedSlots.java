@@ -58,11 +58,6 @@ final class OwnedSlots {
     return owned.cardinality();
   }
 
-  /** The first owned slot at or after this one, or -1. */
-  int nextOwned(int slot) {
-    return owned.nextSetBit(slot);
-  }
-
   byte[] encode() {
     RecordWriter writer =
         new RecordWriter(64)

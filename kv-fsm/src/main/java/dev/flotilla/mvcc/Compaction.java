@@ -1,6 +1,5 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.mvcc.v1.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,16 +41,13 @@ final class Compaction {
     }
     record Found(byte[] key, byte[] record) {}
     List<Found> events = new ArrayList<>();
-    int most = state.settings().step();
-    state
-        .staged()
-        .scan(
-            MvccKeys.event(state.removedRevision(), state.removedOffset()),
-            (key, record) ->
-                RecordKeys.area(key) == MvccKeys.EVENT
-                    && MvccKeys.revision(key) < state.compactRevision()
-                    && events.add(new Found(key, record))
-                    && events.size() < most);
+    int limit = state.settings().step();
+    state.scanArea(
+        MvccKeys.event(state.removedRevision(), state.removedOffset()),
+        (key, record) ->
+            MvccKeys.revision(key) < state.compactRevision()
+                && events.add(new Found(key, record))
+                && events.size() < limit);
     for (Found event : events) {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
@@ -61,7 +57,7 @@ final class Compaction {
       }
       state.replace(event.key(), event.record(), null);
     }
-    if (events.size() < most) {
+    if (events.size() < limit) {
       state.removedUpTo(state.compactRevision(), 0);
     } else {
       byte[] last = events.getLast().key();

@@ -1,6 +1,5 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
@@ -58,22 +57,16 @@ final class EventReader {
     EventPage read() {
       KeyInterval interval =
           query.getKey().isEmpty() ? null : KeyInterval.of(query.getKey(), query.getRangeEnd());
-      state
-          .staged()
-          .scan(
-              MvccKeys.event(query.getRevision(), query.getOffset()),
-              (key, record) -> {
-                if (RecordKeys.area(key) != MvccKeys.EVENT) {
-                  return false;
-                }
-                if (++passed > MAX_PASSED || changes.size() == MAX_EVENTS) {
-                  endBefore(MvccKeys.revision(key), MvccKeys.offset(key));
-                  return false;
-                }
-                VersionedStore.Change change = VersionedStore.Change.parse(key, record);
-                return (interval != null && !interval.contains(change.key()))
-                    || changes.add(change);
-              });
+      state.scanArea(
+          MvccKeys.event(query.getRevision(), query.getOffset()),
+          (key, record) -> {
+            if (++passed > MAX_PASSED || changes.size() == MAX_EVENTS) {
+              endBefore(MvccKeys.revision(key), MvccKeys.offset(key));
+              return false;
+            }
+            VersionedStore.Change change = VersionedStore.Change.parse(key, record);
+            return (interval != null && !interval.contains(change.key())) || changes.add(change);
+          });
       addEvents();
       if (nextOffset != 0 && nextRevision > query.getRevision()) {
         // Whole revisions came before: this one is for the next page.

@@ -1,7 +1,6 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import java.util.Map;
@@ -69,18 +68,13 @@ final class KeyScan {
       }
       return;
     }
-    state
-        .staged()
-        .scan(
-            MvccKeys.current(interval.start()),
-            (key, record) -> {
-              if (RecordKeys.area(key) != MvccKeys.CURRENT) {
-                return false;
-              }
-              ByteString userKey = MvccKeys.currentKey(key);
-              return interval.isBeforeEnd(userKey)
-                  && visitor.visit(userKey, VersionedValue.parse(record));
-            });
+    state.scanArea(
+        MvccKeys.current(interval.start()),
+        (key, record) -> {
+          ByteString userKey = MvccKeys.currentKey(key);
+          return interval.isBeforeEnd(userKey)
+              && visitor.visit(userKey, VersionedValue.parse(record));
+        });
   }
 
   /** Some keys of a past state. */
@@ -121,7 +115,7 @@ final class KeyScan {
       while (cursor.next != null) {
         byte[] from = cursor.next;
         cursor.next = null;
-        state.staged().scan(from, cursor::visit);
+        state.scanArea(from, cursor::visit);
       }
       return cursor.end == null ? end : cursor.end;
     }
@@ -151,9 +145,6 @@ final class KeyScan {
       }
 
       boolean visit(byte[] recordKey, byte[] record) {
-        if (RecordKeys.area(recordKey) != MvccKeys.PAST) {
-          return false;
-        }
         ByteString visited = MvccKeys.pastKey(recordKey);
         if (!interval.isBeforeEnd(visited)) {
           return false;

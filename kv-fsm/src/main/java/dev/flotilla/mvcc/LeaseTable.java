@@ -2,7 +2,6 @@ package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
-import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.mvcc.v1.LeaseInfo;
@@ -74,11 +73,11 @@ final class LeaseTable {
   }
 
   boolean exists(long id) {
-    return living(id) != null;
+    return live(id) != null;
   }
 
   /** A lease whose time is over counts as gone, even if its keys are not yet deleted. */
-  private @Nullable Lease living(long id) {
+  private @Nullable Lease live(long id) {
     byte[] record = state.get(MvccKeys.lease(id));
     Lease lease = record == null ? null : Lease.decode(record);
     return lease == null || lease.over() || end(lease) <= state.clockMillis() ? null : lease;
@@ -125,7 +124,7 @@ final class LeaseTable {
 
   /** Returns the time to live, or 0 when there is no such lease. */
   long renew(long id) {
-    Lease lease = living(id);
+    Lease lease = live(id);
     if (lease == null) {
       return 0;
     }
@@ -136,7 +135,7 @@ final class LeaseTable {
   }
 
   void revoke(long id) {
-    Lease lease = living(id);
+    Lease lease = live(id);
     if (lease == null) {
       throw new RefusedException(Status.STATUS_LEASE_NOT_FOUND);
     }
@@ -206,17 +205,15 @@ final class LeaseTable {
   }
 
   /** The lease's keys from the given one on, in order. */
-  private List<ByteString> keys(long id, ByteString from, int most) {
+  private List<ByteString> keys(long id, ByteString from, int limit) {
     byte[] all = MvccKeys.leaseKey(id, ByteString.EMPTY);
     List<ByteString> keys = new ArrayList<>();
-    state
-        .staged()
-        .scan(
-            MvccKeys.leaseKey(id, from),
-            (key, record) ->
-                MvccKeys.startsWith(key, all)
-                    && keys.add(MvccKeys.leasedKey(key))
-                    && keys.size() < most);
+    state.scanArea(
+        MvccKeys.leaseKey(id, from),
+        (key, record) ->
+            MvccKeys.startsWith(key, all)
+                && keys.add(MvccKeys.leasedKey(key))
+                && keys.size() < limit);
     return keys;
   }
 
@@ -224,7 +221,7 @@ final class LeaseTable {
    * @param nowMillis the group's time
    */
   LeaseInfo describe(long id, boolean withKeys, ByteString afterKey, long nowMillis) {
-    Lease lease = living(id);
+    Lease lease = live(id);
     if (lease == null) {
       return LeaseInfo.getDefaultInstance();
     }
@@ -245,24 +242,19 @@ final class LeaseTable {
   /** One page of ids, from this engine key on. */
   LeasePage list(byte[] from) {
     LeasePage.Builder page = LeasePage.newBuilder();
-    state
-        .staged()
-        .scan(
-            from,
-            (key, record) -> {
-              if (RecordKeys.area(key) != MvccKeys.LEASE) {
-                return false;
-              }
-              if (Lease.decode(record).over()) {
-                return true;
-              }
-              if (page.getIdsCount() == MAX_LISTED) {
-                page.setMore(true);
-                return false;
-              }
-              page.addIds(MvccKeys.leaseId(key));
-              return true;
-            });
+    state.scanArea(
+        from,
+        (key, record) -> {
+          if (Lease.decode(record).over()) {
+            return true;
+          }
+          if (page.getIdsCount() == MAX_LISTED) {
+            page.setMore(true);
+            return false;
+          }
+          page.addIds(MvccKeys.leaseId(key));
+          return true;
+        });
     return page.build();
   }
 }

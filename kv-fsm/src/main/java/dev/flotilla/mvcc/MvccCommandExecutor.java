@@ -59,14 +59,13 @@ final class MvccCommandExecutor {
   byte[] execute(byte[] bytes, boolean fromClient) {
     Command command = Messages.parse(Command.parser(), bytes);
     if (command == null) {
-      return refused(new RefusedException(Status.STATUS_INVALID, "not a command"));
+      return refused(Status.STATUS_INVALID, "not a command");
     }
     if (fromClient && command.hasConfigure()) {
-      return refused(
-          new RefusedException(Status.STATUS_INVALID, "clients may not change the settings"));
+      return refused(Status.STATUS_INVALID, "clients may not change the settings");
     }
     if (bytes.length > state.settings().maxCommandBytes()) {
-      return refused(new RefusedException(Status.STATUS_TOO_LARGE, "the command is too large"));
+      return refused(Status.STATUS_TOO_LARGE, "the command is too large");
     }
     if (command.getClientIdHigh() == 0 && command.getClientIdLow() == 0) {
       return executeNow(command);
@@ -85,9 +84,8 @@ final class MvccCommandExecutor {
             () -> executeNow(command));
     return switch (answer) {
       case SessionTable.Given given -> given.bytes();
-      case SessionTable.Expired _ -> refused(new RefusedException(Status.STATUS_SESSION_EXPIRED));
-      case SessionTable.Invalid invalid ->
-          refused(new RefusedException(Status.STATUS_INVALID, invalid.reason()));
+      case SessionTable.Expired _ -> refused(Status.STATUS_SESSION_EXPIRED, "");
+      case SessionTable.Invalid invalid -> refused(Status.STATUS_INVALID, invalid.reason());
     };
   }
 
@@ -137,7 +135,7 @@ final class MvccCommandExecutor {
       return result.setRevision(state.revision()).build().toByteArray();
     } catch (RefusedException e) {
       state.rollback();
-      return refused(e);
+      return refused(e.status(), String.valueOf(e.getMessage()));
     }
   }
 
@@ -149,13 +147,13 @@ final class MvccCommandExecutor {
     }
   }
 
-  private byte[] refused(RefusedException reason) {
+  private byte[] refused(Status status, String message) {
     CommandResult.Builder result =
         CommandResult.newBuilder()
-            .setStatus(reason.status())
-            .setMessage(String.valueOf(reason.getMessage()))
+            .setStatus(status)
+            .setMessage(message)
             .setRevision(state.revision());
-    if (reason.status() == Status.STATUS_COMPACTED) {
+    if (status == Status.STATUS_COMPACTED) {
       result.setCompactRevision(state.compactRevision());
     }
     return result.build().toByteArray();

@@ -25,14 +25,14 @@ final class MvccKeys {
   private MvccKeys() {}
 
   static byte[] session(long clientHigh, long clientLow) {
-    byte[] key = head(SESSION, 16);
+    byte[] key = RecordKeys.allocate(SESSION, 16);
     RecordKeys.putLong(key, AREA_BYTES, clientHigh);
     RecordKeys.putLong(key, AREA_BYTES + 8, clientLow);
     return key;
   }
 
   static byte[] lease(long id) {
-    byte[] key = head(LEASE, 8);
+    byte[] key = RecordKeys.allocate(LEASE, 8);
     RecordKeys.putLong(key, AREA_BYTES, id);
     return key;
   }
@@ -48,7 +48,7 @@ final class MvccKeys {
 
   /** Says that a lease has a key; {@code userKey} may be empty for the first one of a scan. */
   static byte[] leaseKey(long id, ByteString userKey) {
-    byte[] key = head(LEASE_KEY, 8 + userKey.size());
+    byte[] key = RecordKeys.allocate(LEASE_KEY, 8 + userKey.size());
     RecordKeys.putLong(key, AREA_BYTES, id);
     userKey.copyTo(key, AREA_BYTES + 8);
     return key;
@@ -59,7 +59,7 @@ final class MvccKeys {
   }
 
   static byte[] current(ByteString userKey) {
-    byte[] key = head(CURRENT, userKey.size());
+    byte[] key = RecordKeys.allocate(CURRENT, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
@@ -77,7 +77,7 @@ final class MvccKeys {
     for (int i = 0; i < userKey.size(); i++) {
       zeros += userKey.byteAt(i) == 0 ? 1 : 0;
     }
-    byte[] key = head(PAST, userKey.size() + zeros + 2 + REVISION_BYTES);
+    byte[] key = RecordKeys.allocate(PAST, userKey.size() + zeros + 2 + REVISION_BYTES);
     int at = AREA_BYTES;
     for (int i = 0; i < userKey.size(); i++) {
       byte next = userKey.byteAt(i);
@@ -103,7 +103,7 @@ final class MvccKeys {
   }
 
   static byte[] event(long revision, int offset) {
-    byte[] key = head(EVENT, REVISION_BYTES);
+    byte[] key = RecordKeys.allocate(EVENT, REVISION_BYTES);
     putRevision(key, AREA_BYTES, revision, offset);
     return key;
   }
@@ -131,12 +131,6 @@ final class MvccKeys {
 
   private static ByteString rest(byte[] key, int from) {
     return UnsafeByteOperations.unsafeWrap(key, from, key.length - from);
-  }
-
-  private static byte[] head(int area, int more) {
-    byte[] key = new byte[AREA_BYTES + more];
-    RecordKeys.putArea(key, area);
-    return key;
   }
 
   static boolean startsWith(byte[] key, byte[] prefix) {

@@ -21,7 +21,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   /** The engine frequently scans keys whose first two bytes are at least this number. */
   public static final int SCANNED_PREFIX = MvccKeys.LEASE_KEY;
 
-  /** One array, so that an unchanged wish is recognised without comparing bytes. */
+  /** One array, so that an unchanged command is recognised without comparing bytes. */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
   private final MvccSettings initialSettings;
@@ -84,13 +84,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   @Override
-  protected byte[] execute(byte[] command) {
-    return commands.execute(command, true);
-  }
-
-  @Override
-  protected byte[] executeOwn(byte[] command) {
-    return commands.execute(command, false);
+  protected byte[] execute(byte[] command, boolean fromClient) {
+    return commands.execute(command, fromClient);
   }
 
   @Override

@@ -117,14 +117,12 @@ final class VersionedStore {
     }
     // Replaced since: it stands under the next change of the key.
     @Nullable VersionedValue[] found = new @Nullable VersionedValue[1];
-    state
-        .staged()
-        .scan(
-            MvccKeys.past(change.key(), change.revision(), change.offset() + 1),
-            (key, record) -> {
-              found[0] = VersionedValue.parse(record);
-              return false;
-            });
+    state.scanArea(
+        MvccKeys.past(change.key(), change.revision(), change.offset() + 1),
+        (key, record) -> {
+          found[0] = VersionedValue.parse(record);
+          return false;
+        });
     VersionedValue written = found[0];
     if (written == null
         || written.revision() != change.revision()

@@ -39,12 +39,12 @@ class RecordFormatTest {
     assertThat(hex(DataRecord.encode(300, 1, 300, 0, ByteString.copyFromUtf8("v"))))
         .isEqualTo("02ac0201000076");
     Session session = new Session(5, 200);
-    session.remember(3, stored(1, new Reply.Done(Reply.Done.Code.OK, 300, true)), 2, 10, 6);
+    session.remember(3, stored(1, new KeyResult(KeyResult.Code.OK, 300, true)), 2, 10, 6);
     session.remember(
-        5, stored(-1, new Reply.Done(Reply.Done.Code.CONDITION_FAILED, 0, false)), 2, 10, 7);
+        5, stored(-1, new KeyResult(KeyResult.Code.CONDITION_FAILED, 0, false)), 2, 10, 7);
     assertThat(hex(session.encode()))
         .isEqualTo("0207c801020201" + "040101ac02" + "02" + "07ffffffff0f0200");
-    session.remember(7, stored(300, new Reply.Done(Reply.Done.Code.ADDED, 9, true, -2)), 6, 10, 7);
+    session.remember(7, stored(300, new KeyResult(KeyResult.Code.ADDED, 9, true, -2)), 6, 10, 7);
     assertThat(hex(session.encode()))
         .isEqualTo("0207c8010601" + "01" + "0cac020509" + "fffffffffffffffe");
     assertThat(
@@ -99,8 +99,7 @@ class RecordFormatTest {
             seq,
             stored(
                 random.nextInt(),
-                new Reply.Done(
-                    Reply.Done.Code.OK, random.nextLong(1L << 40), random.nextBoolean())),
+                new KeyResult(KeyResult.Code.OK, random.nextLong(1L << 40), random.nextBoolean())),
             random.nextInt(seq > 100 ? 100 : 1),
             50,
             i);
@@ -124,7 +123,7 @@ class RecordFormatTest {
     assertThatThrownBy(() -> DataRecord.parse(record)).isInstanceOf(IllegalStateException.class);
   }
 
-  private static byte[] stored(int fingerprint, Reply.Done answer) {
+  private static byte[] stored(int fingerprint, KeyResult answer) {
     return new ExecutedCommand(fingerprint, answer.encode()).encode();
   }
 

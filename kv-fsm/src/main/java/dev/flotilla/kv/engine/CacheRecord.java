@@ -39,9 +39,8 @@ final class CacheRecord {
     return (HEAD_BYTES + keyLength + room + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  @SuppressWarnings("ReferenceEquality")
   private static int lengthOf(byte[] value) {
-    return value == WriteBackCache.ABSENT ? ABSENT_LENGTH : value.length;
+    return KvEngine.isAbsent(value) ? ABSENT_LENGTH : value.length;
   }
 
   static void write(
@@ -113,7 +112,7 @@ final class CacheRecord {
   static byte[] value(byte[] ring, int place) {
     int length = (int) INT.get(ring, place + VALUE_LENGTH);
     if (length == ABSENT_LENGTH) {
-      return WriteBackCache.ABSENT;
+      return KvEngine.ABSENT;
     }
     int from = valuePlace(ring, place);
     return Arrays.copyOfRange(ring, from, from + length);

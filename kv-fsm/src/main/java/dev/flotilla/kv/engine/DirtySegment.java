@@ -2,6 +2,7 @@ package dev.flotilla.kv.engine;
 
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import java.util.Arrays;
+import java.util.function.BiConsumer;
 
 /**
  * The unwritten records of a part of a {@link WriteBackCache}, each key once with its newest value.
@@ -40,15 +41,12 @@ final class DirtySegment implements KvWrites {
   }
 
   @Override
-  public void playInto(Sink sink) {
+  public void playInto(BiConsumer<byte[], byte[]> sink) {
     int[] places = places();
     long[] order = new long[records];
     for (int i = 0; i < records; i++) {
-      order[i] = firstBytes(places[i]) << ORDINAL_BITS | i;
-    }
-    // Flips the sign bit, so that signed sorting gives the unsigned order.
-    for (int i = 0; i < records; i++) {
-      order[i] ^= Long.MIN_VALUE;
+      // Flips the sign bit, so that signed sorting gives the unsigned order.
+      order[i] = (firstBytes(places[i]) << ORDINAL_BITS | i) ^ Long.MIN_VALUE;
     }
     Arrays.sort(order);
     for (int begin = 0; begin < records; ) {
@@ -65,19 +63,8 @@ final class DirtySegment implements KvWrites {
           i + 1 == records
               || CacheRecord.compareKeys(ring, place, places[ordinal(order[i + 1])]) != 0;
       if (isLast) {
-        play(place, sink);
+        sink.accept(CacheRecord.key(ring, place), CacheRecord.value(ring, place));
       }
-    }
-  }
-
-  @SuppressWarnings("ReferenceEquality")
-  private void play(int place, Sink sink) {
-    byte[] key = CacheRecord.key(ring, place);
-    byte[] value = CacheRecord.value(ring, place);
-    if (value == WriteBackCache.ABSENT) {
-      sink.delete(key);
-    } else {
-      sink.put(key, value);
     }
   }
 

@@ -24,17 +24,20 @@ final class EngineImage {
   /** Writes and syncs a new file. The caller must sync the directory. */
   static void write(Disk disk, String path, NavigableMap<byte[], byte[]> entries)
       throws IOException {
+    int bytes = 2 * Long.BYTES;
+    for (Map.Entry<byte[], byte[]> entry : entries.entrySet()) {
+      bytes += 2 * Integer.BYTES + entry.getKey().length + entry.getValue().length;
+    }
+    ByteBuffer image = ByteBuffer.allocate(bytes).putLong(MAGIC).putLong(entries.size());
+    entries.forEach(
+        (key, value) -> image.putInt(key.length).putInt(value.length).put(key).put(value));
+    CRC32C crc = new CRC32C();
+    crc.update(image.array());
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
-      Writer writer = new Writer(file);
-      writer.writeLong(MAGIC);
-      writer.writeLong(entries.size());
-      for (Map.Entry<byte[], byte[]> entry : entries.entrySet()) {
-        writer.writeInt(entry.getKey().length);
-        writer.writeInt(entry.getValue().length);
-        writer.writeBytes(entry.getKey());
-        writer.writeBytes(entry.getValue());
+      for (int at = 0; at < bytes; at += CHUNK_BYTES) {
+        file.write(at, image.slice(at, Math.min(CHUNK_BYTES, bytes - at)));
       }
-      writer.finish();
+      file.write(bytes, ByteBuffer.allocate(Integer.BYTES).putInt(0, (int) crc.getValue()));
       file.sync();
     }
   }
@@ -62,57 +65,6 @@ final class EngineImage {
         entries.put(key, value);
       }
       return entries;
-    }
-  }
-
-  private static final class Writer {
-    private final DiskFile file;
-    private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
-    private final CRC32C crc = new CRC32C();
-    private long position;
-
-    Writer(DiskFile file) {
-      this.file = file;
-    }
-
-    void writeLong(long value) throws IOException {
-      room(Long.BYTES).putLong(value);
-    }
-
-    void writeInt(int value) throws IOException {
-      room(Integer.BYTES).putInt(value);
-    }
-
-    void writeBytes(byte[] bytes) throws IOException {
-      int done = 0;
-      while (done < bytes.length) {
-        ByteBuffer into = room(1);
-        int part = Math.min(into.remaining(), bytes.length - done);
-        into.put(bytes, done, part);
-        done += part;
-      }
-    }
-
-    void finish() throws IOException {
-      drain();
-      chunk.putInt((int) crc.getValue());
-      drain();
-    }
-
-    private ByteBuffer room(int bytes) throws IOException {
-      if (chunk.remaining() < bytes) {
-        drain();
-      }
-      return chunk;
-    }
-
-    private void drain() throws IOException {
-      chunk.flip();
-      crc.update(chunk.array(), 0, chunk.limit());
-      int length = chunk.remaining();
-      file.write(position, chunk);
-      position += length;
-      chunk.clear();
     }
   }
 }

@@ -81,25 +81,14 @@ public final class InMemoryEngine implements KvEngine {
       makeRoom();
     }
     flushed = false;
-    writes.playInto(
-        new KvWrites.Sink() {
-          @Override
-          public void put(byte[] key, byte[] value) {
-            entries.put(key, value);
-            unflushedBytes += key.length + value.length;
-          }
-
-          @Override
-          public void delete(byte[] key) {
-            entries.remove(key);
-            unflushedBytes += key.length;
-          }
-
-          @Override
-          public void deleteRange(byte[] from, byte[] to) {
-            entries.subMap(from, true, to, false).clear();
-          }
-        });
+    writes.playInto((key, value) -> {
+      if (KvEngine.isAbsent(value)) {
+        entries.remove(key);
+      } else {
+        entries.put(key, value);
+      }
+      unflushedBytes += key.length + value.length;
+    });
   }
 
   private void makeRoom() {

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.engine;
 
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,14 @@ import org.jspecify.annotations.Nullable;
  * changes arrays that were passed or returned.
  */
 public interface KvEngine extends AutoCloseable {
+  /** Stands for the value of a key that is deleted or known to be absent. Reads never return it. */
+  byte[] ABSENT = new byte[0];
+
+  /** Compares by identity, because a value may be empty. */
+  @SuppressWarnings("ReferenceEquality")
+  static boolean isAbsent(byte[] value) {
+    return value == ABSENT;
+  }
 
   /** Receives entries in the order of their keys. */
   @FunctionalInterface
@@ -75,19 +84,12 @@ public interface KvEngine extends AutoCloseable {
   /** Operations that take effect together, in order. */
   interface KvWrites {
 
-    interface Sink {
-      void put(byte[] key, byte[] value);
-
-      void delete(byte[] key);
-
-      void deleteRange(byte[] from, byte[] to);
-    }
-
     boolean isEmpty();
 
     /**
-     * Passes the operations to the sink in order. May be called repeatedly, with the same result.
+     * Passes keys and values to the sink in order; {@link KvEngine#ABSENT} deletes its key. May be
+     * called repeatedly, with the same result.
      */
-    void playInto(Sink sink);
+    void playInto(BiConsumer<byte[], byte[]> sink);
   }
 }

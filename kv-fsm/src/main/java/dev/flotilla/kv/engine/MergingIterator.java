@@ -3,6 +3,7 @@ package dev.flotilla.kv.engine;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,38 +12,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MergingIterator {
   private final Iterator<Map.Entry<byte[], byte[]>> upper;
-  private final byte[] deleted;
   private final KvEngine.Visitor visitor;
   private Map.@Nullable Entry<byte[], byte[]> next;
   private boolean wanted = true;
 
-  private MergingIterator(
-      Iterator<Map.Entry<byte[], byte[]>> upper, byte[] deleted, KvEngine.Visitor visitor) {
+  private MergingIterator(Iterator<Map.Entry<byte[], byte[]>> upper, KvEngine.Visitor visitor) {
     this.upper = upper;
-    this.deleted = deleted;
     this.visitor = visitor;
     advance();
-  }
-
-  @FunctionalInterface
-  public interface Source {
-    void scan(KvEngine.Visitor visitor);
   }
 
   /**
    * Visits the entries of both sources in the order of their keys, until the visitor returns false.
    *
-   * @param upper entries in the order of their keys
-   * @param deleted a marker value, compared by identity, for keys that are deleted
-   * @param lower must start at the same key as {@code upper}
+   * @param upper entries in the order of their keys; {@link KvEngine#ABSENT} marks a deleted key
+   * @param lower runs a scan from the same key as {@code upper}
    */
   public static void scan(
       Iterator<Map.Entry<byte[], byte[]>> upper,
-      byte[] deleted,
-      Source lower,
+      Consumer<KvEngine.Visitor> lower,
       KvEngine.Visitor visitor) {
-    MergingIterator merge = new MergingIterator(upper, deleted, visitor);
-    lower.scan(merge::visitLower);
+    MergingIterator merge = new MergingIterator(upper, visitor);
+    lower.accept(merge::visitLower);
     merge.rest();
   }
 
@@ -67,10 +58,8 @@ public final class MergingIterator {
     }
   }
 
-  /** Compares by identity, because a value may be empty. */
-  @SuppressWarnings("ReferenceEquality")
   private void visitUpper(Map.Entry<byte[], byte[]> entry) {
-    if (entry.getValue() != deleted) {
+    if (!KvEngine.isAbsent(entry.getValue())) {
       wanted = visitor.visit(entry.getKey(), entry.getValue());
     }
     advance();

@@ -103,7 +103,7 @@ public final class RocksDbEngine implements KvEngine {
     }
     // A new batch for each call, because a batch never shrinks its buffer.
     try (WriteBatch target = new WriteBatch()) {
-      writes.playInto(new BatchSink(target));
+      writes.playInto((key, value) -> add(target, key, value));
       writeWhenPossible(target);
     } catch (RocksDBException e) {
       if (hasNoRoom(e)) {
@@ -269,38 +269,15 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
-  private final class BatchSink implements KvWrites.Sink {
-    private final WriteBatch target;
-
-    BatchSink(WriteBatch target) {
-      this.target = target;
-    }
-
-    @Override
-    public void put(byte[] key, byte[] value) {
-      try {
-        target.put(key, value);
-      } catch (RocksDBException e) {
-        throw failed("cannot build a batch", e);
-      }
-    }
-
-    @Override
-    public void delete(byte[] key) {
-      try {
+  private void add(WriteBatch target, byte[] key, byte[] value) {
+    try {
+      if (KvEngine.isAbsent(value)) {
         target.delete(key);
-      } catch (RocksDBException e) {
-        throw failed("cannot build a batch", e);
+      } else {
+        target.put(key, value);
       }
-    }
-
-    @Override
-    public void deleteRange(byte[] from, byte[] to) {
-      try {
-        target.deleteRange(from, to);
-      } catch (RocksDBException e) {
-        throw failed("cannot build a batch", e);
-      }
+    } catch (RocksDBException e) {
+      throw failed("cannot build a batch", e);
     }
   }
 }

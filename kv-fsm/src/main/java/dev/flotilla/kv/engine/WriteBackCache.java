@@ -40,8 +40,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe, except that another thread may read the frozen segment.
  */
 final class WriteBackCache {
-  /** Marks a key that is known to be absent. Compared by identity. */
-  static final byte[] ABSENT = new byte[0];
 
   /**
    * The ring's size divided by a segment's size. The frozen and the active segment together take
@@ -101,7 +99,7 @@ final class WriteBackCache {
     activeFrom = frozenFrom = head;
   }
 
-  /** The cached value, {@link #ABSENT}, or null when the key is not cached. */
+  /** The cached value, {@link KvEngine#ABSENT}, or null when the key is not cached. */
   byte @Nullable [] get(byte[] key) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
@@ -232,7 +230,7 @@ final class WriteBackCache {
 
   /**
    * Iterates over all unwritten records, and some written ones, from a key on in the order of the
-   * keys. Deleted keys have the value {@link #ABSENT}. The ring must not change meanwhile.
+   * keys. Deleted keys have the value {@link KvEngine#ABSENT}. The ring must not change meanwhile.
    */
   Iterator<Map.Entry<byte[], byte[]>> unwrittenFrom(byte[] from) {
     return new InOrder(from);

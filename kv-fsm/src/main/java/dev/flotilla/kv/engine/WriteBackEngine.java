@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +30,7 @@ public final class WriteBackEngine implements KvEngine {
   private final Executor drains;
   private final int scannedPrefix;
   private final WriteBackCache ring;
-  private final KvWrites.Sink gather = new Gather();
-  private final KvWrites.Sink forget = new Forget();
+  private final BiConsumer<byte[], byte[]> buffer = this::buffer;
 
   /** Unwritten records that are scanned frequently; deleted keys have the value ABSENT. */
   private NavigableMap<byte[], byte[]> tree = newTree();
@@ -64,16 +64,15 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality")
   public byte @Nullable [] get(byte[] key) {
     checkOpen();
     byte[] known = isScanned(key) ? inTrees(key) : ring.get(key);
     if (known != null) {
-      return known == WriteBackCache.ABSENT ? null : known;
+      return KvEngine.isAbsent(known) ? null : known;
     }
     byte[] stored = engine.get(key);
     if (!isScanned(key)) {
-      keep(key, stored == null ? WriteBackCache.ABSENT : stored);
+      keep(key, stored == null ? KvEngine.ABSENT : stored);
     }
     return stored;
   }
@@ -97,7 +96,6 @@ public final class WriteBackEngine implements KvEngine {
     checkOpen();
     MergingIterator.scan(
         tree.tailMap(from, true).entrySet().iterator(),
-        WriteBackCache.ABSENT,
         aboveFrozen -> scanFrozenTree(from, aboveFrozen),
         visitor);
   }
@@ -105,17 +103,13 @@ public final class WriteBackEngine implements KvEngine {
   private void scanFrozenTree(byte[] from, Visitor visitor) {
     MergingIterator.scan(
         frozenTree.tailMap(from, true).entrySet().iterator(),
-        WriteBackCache.ABSENT,
         aboveRing -> scanRing(from, aboveRing),
         visitor);
   }
 
   private void scanRing(byte[] from, Visitor visitor) {
     MergingIterator.scan(
-        ring.unwrittenFrom(from),
-        WriteBackCache.ABSENT,
-        aboveEngine -> engine.scan(from, aboveEngine),
-        visitor);
+        ring.unwrittenFrom(from), aboveEngine -> engine.scan(from, aboveEngine), visitor);
   }
 
   @Override
@@ -126,7 +120,7 @@ public final class WriteBackEngine implements KvEngine {
     }
     Size size = new Size();
     writes.playInto(size);
-    if (size.hasRanges || !ring.couldHold(size.maxBytes())) {
+    if (!ring.couldHold(size.maxBytes())) {
       writeThrough(writes);
       return;
     }
@@ -135,14 +129,26 @@ public final class WriteBackEngine implements KvEngine {
       awaitDrain();
       startDrain();
     }
-    writes.playInto(gather);
+    writes.playInto(buffer);
+  }
+
+  private void buffer(byte[] key, byte[] value) {
+    if (!isScanned(key)) {
+      ring.put(key, value);
+      return;
+    }
+    byte[] replaced = tree.put(key, value);
+    treeBytes +=
+        replaced == null
+            ? TREE_ENTRY_BYTES + key.length + value.length
+            : value.length - replaced.length;
   }
 
   /** Writes directly to the engine, after all earlier writes. */
   private void writeThrough(KvWrites writes) {
     drainAll();
     engine.write(writes);
-    writes.playInto(forget);
+    writes.playInto((key, _) -> ring.forget(key));
   }
 
   @Override
@@ -201,9 +207,6 @@ public final class WriteBackEngine implements KvEngine {
       engine.close();
     }
   }
-
-  // --- Background writes
-  // --------------------------------------------------------------------------
 
   /**
    * Freezes the collected records and has another thread write them. No other write may be in
@@ -276,89 +279,24 @@ public final class WriteBackEngine implements KvEngine {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality")
-    public void playInto(Sink sink) {
+    public void playInto(BiConsumer<byte[], byte[]> sink) {
       segment.playInto(sink);
-      tree.forEach((key, value) -> {
-        if (value == WriteBackCache.ABSENT) {
-          sink.delete(key);
-        } else {
-          sink.put(key, value);
-        }
-      });
+      tree.forEach(sink);
     }
   }
 
-  private static final class Size implements KvWrites.Sink {
+  private static final class Size implements BiConsumer<byte[], byte[]> {
     private long bytes;
     private int records;
-    private boolean hasRanges;
 
     long maxBytes() {
       return WriteBackCache.maxBytes(records, bytes) + (long) records * TREE_ENTRY_BYTES;
     }
 
     @Override
-    public void put(byte[] key, byte[] value) {
+    public void accept(byte[] key, byte[] value) {
       bytes += key.length + value.length;
       records++;
-    }
-
-    @Override
-    public void delete(byte[] key) {
-      bytes += key.length;
-      records++;
-    }
-
-    @Override
-    public void deleteRange(byte[] from, byte[] to) {
-      hasRanges = true;
-    }
-  }
-
-  private final class Gather implements KvWrites.Sink {
-    @Override
-    public void put(byte[] key, byte[] value) {
-      if (!isScanned(key)) {
-        ring.put(key, value);
-        return;
-      }
-      byte[] replaced = tree.put(key, value);
-      treeBytes +=
-          replaced == null
-              ? TREE_ENTRY_BYTES + key.length + value.length
-              : value.length - replaced.length;
-    }
-
-    @Override
-    public void delete(byte[] key) {
-      put(key, WriteBackCache.ABSENT);
-    }
-
-    @Override
-    public void deleteRange(byte[] from, byte[] to) {
-      throw new IllegalStateException("ranges do not gather");
-    }
-  }
-
-  /**
-   * Removes records that were written directly to the engine. The ring has no unwritten records
-   * then.
-   */
-  private final class Forget implements KvWrites.Sink {
-    @Override
-    public void put(byte[] key, byte[] value) {
-      ring.forget(key);
-    }
-
-    @Override
-    public void delete(byte[] key) {
-      ring.forget(key);
-    }
-
-    @Override
-    public void deleteRange(byte[] from, byte[] to) {
-      ring.clear();
     }
   }
 }

@@ -71,12 +71,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   protected abstract void sweep(ExpiryIndex.Due due);
 
   /** Executes a command. Never throws for any client input (H30). */
-  protected abstract byte[] execute(byte[] command);
-
-  /** Executes a command that no client sent. */
-  protected byte[] executeOwn(byte[] command) {
-    return execute(command);
-  }
+  protected abstract byte[] execute(byte[] command, boolean fromClient);
 
   protected abstract byte[] answer(byte[] query, long groupMillis);
 
@@ -128,7 +123,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     }
     List<byte[]> results = new ArrayList<>(entry.commands().size());
     for (byte[] command : entry.commands()) {
-      results.add(entry.fromClients() ? execute(command) : executeOwn(command));
+      results.add(execute(command, entry.fromClients()));
     }
     return results;
   }

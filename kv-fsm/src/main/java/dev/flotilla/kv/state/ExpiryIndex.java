@@ -57,12 +57,9 @@ public final class ExpiryIndex {
     floorExact = true;
     long from = floorMillis;
     floorMillis = Long.MAX_VALUE;
-    staged.scan(
-        RecordKeys.expiryFrom(from),
+    staged.scanArea(
+        RecordKeys.expiry(from, EMPTY),
         (key, value) -> {
-          if (RecordKeys.area(key) != RecordKeys.EXPIRY) {
-            return false;
-          }
           long atMillis = RecordKeys.expiryMillis(key);
           floorMillis = Math.min(floorMillis, atMillis);
           if (atMillis > clockMillis || due.size() == limit) {

@@ -1,5 +1,7 @@
 package dev.flotilla.kv.state;
 
+import java.util.Arrays;
+
 /**
  * Engine keys that every state machine has. The first two bytes of a key are its area; the two
  * highest areas are reserved.
@@ -25,23 +27,17 @@ public final class RecordKeys {
 
   /** Key of a record that describes the whole group; type 0 is the header. */
   public static byte[] group(int type) {
-    byte[] key = new byte[3];
-    putArea(key, GROUP);
+    byte[] key = allocate(GROUP, 1);
     key[2] = (byte) type;
     return key;
   }
 
   /** Key of an entry in the expiry index. */
   public static byte[] expiry(long atMillis, byte[] recordKey) {
-    byte[] key = new byte[EXPIRY_HEAD_BYTES + recordKey.length];
-    putArea(key, EXPIRY);
+    byte[] key = allocate(EXPIRY, Long.BYTES + recordKey.length);
     putLong(key, 2, atMillis);
     System.arraycopy(recordKey, 0, key, EXPIRY_HEAD_BYTES, recordKey.length);
     return key;
-  }
-
-  static byte[] expiryFrom(long atMillis) {
-    return expiry(atMillis, new byte[0]);
   }
 
   static long expiryMillis(byte[] indexKey) {
@@ -49,18 +45,19 @@ public final class RecordKeys {
   }
 
   static byte[] expiringRecord(byte[] indexKey) {
-    byte[] key = new byte[indexKey.length - EXPIRY_HEAD_BYTES];
-    System.arraycopy(indexKey, EXPIRY_HEAD_BYTES, key, 0, key.length);
-    return key;
+    return Arrays.copyOfRange(indexKey, EXPIRY_HEAD_BYTES, indexKey.length);
   }
 
   public static int area(byte[] key) {
     return (key[0] & 0xFF) << 8 | (key[1] & 0xFF);
   }
 
-  public static void putArea(byte[] key, int area) {
+  /** A key that begins with the area and has room for more bytes. */
+  public static byte[] allocate(int area, int moreBytes) {
+    byte[] key = new byte[2 + moreBytes];
     key[0] = (byte) (area >>> 8);
     key[1] = (byte) area;
+    return key;
   }
 
   public static void putLong(byte[] into, int at, long value) {

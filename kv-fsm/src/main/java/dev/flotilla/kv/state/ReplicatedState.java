@@ -78,6 +78,11 @@ public abstract class ReplicatedState {
     return staged.get(key);
   }
 
+  /** Visits the records from a key (inclusive) to the end of its {@linkplain RecordKeys area}. */
+  public final void scanArea(byte[] from, KvEngine.Visitor visitor) {
+    staged.scanArea(from, visitor);
+  }
+
   /**
    * Replaces a replicated record.
    *

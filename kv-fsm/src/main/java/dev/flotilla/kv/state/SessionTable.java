@@ -77,10 +77,10 @@ public final class SessionTable {
       return new Invalid("the sequence number is out of range");
     }
     Found found = find(command.session());
-    if (seq < command.ackedBelow() || found.session().isOver(seq)) {
+    if (seq < command.ackedBelow() || found.session.isOver(seq)) {
       return new Expired();
     }
-    byte[] record = found.session().answer(seq);
+    byte[] record = found.session.answer(seq);
     if (record != null) {
       ExecutedCommand before = ExecutedCommand.decode(record);
       return before.fingerprint() == command.fingerprint()
@@ -105,10 +105,6 @@ public final class SessionTable {
     Found(byte @Nullable [] record, Session session) {
       this.record = record;
       this.session = session;
-    }
-
-    Session session() {
-      return session;
     }
   }
 

@@ -1,14 +1,13 @@
 package dev.flotilla.kv.state;
 
-import dev.flotilla.kv.engine.KvBatch;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,12 +15,10 @@ import org.jspecify.annotations.Nullable;
  * commands in the same batch, so two compare-and-sets on one key in one batch cannot both succeed
  * (H37).
  */
-public final class WriteBatch {
-  private static final byte[] DELETED = new byte[0];
+public final class WriteBatch implements KvEngine.KvWrites {
 
   private final KvEngine engine;
   private final NavigableMap<byte[], byte[]> staged = new TreeMap<>(Arrays::compareUnsigned);
-  private final KvBatch batch = new KvBatch();
 
   /** What was staged for each key changed since the mark; null = nothing. */
   private final List<byte[]> changedKeys = new ArrayList<>();
@@ -38,7 +35,7 @@ public final class WriteBatch {
     if (value == null) {
       return engine.get(key);
     }
-    return isDeleted(value) ? null : value;
+    return KvEngine.isAbsent(value) ? null : value;
   }
 
   public void put(byte[] key, byte[] value) {
@@ -50,7 +47,7 @@ public final class WriteBatch {
   }
 
   public void delete(byte[] key) {
-    put(key, DELETED);
+    put(key, KvEngine.ABSENT);
   }
 
   /** Begins changes that {@link #rollback} can undo. */
@@ -72,43 +69,34 @@ public final class WriteBatch {
     mark();
   }
 
-  /** Visits engine and staged entries merged, from a key (inclusive) on. */
-  public void scan(byte[] from, KvEngine.Visitor visitor) {
+  /** Visits engine and staged entries merged, from a key (inclusive) to the end of its area. */
+  void scanArea(byte[] from, KvEngine.Visitor visitor) {
+    int area = RecordKeys.area(from);
     MergingIterator.scan(
         staged.tailMap(from, true).entrySet().iterator(),
-        DELETED,
         lower -> engine.scan(from, lower),
-        visitor);
+        (key, value) -> RecordKeys.area(key) == area && visitor.visit(key, value));
+  }
+
+  @Override
+  public boolean isEmpty() {
+    return staged.isEmpty();
+  }
+
+  @Override
+  public void playInto(BiConsumer<byte[], byte[]> sink) {
+    staged.forEach(sink);
   }
 
   void commit() {
-    forgetMark();
-    for (Map.Entry<byte[], byte[]> entry : staged.entrySet()) {
-      if (isDeleted(entry.getValue())) {
-        batch.delete(entry.getKey());
-      } else {
-        batch.put(entry.getKey(), entry.getValue());
-      }
-    }
-    engine.write(batch);
-    batch.clear();
-    staged.clear();
+    engine.write(this);
+    discard();
   }
 
   void discard() {
-    forgetMark();
-    batch.clear();
-    staged.clear();
-  }
-
-  private void forgetMark() {
-    mark();
     marked = false;
-  }
-
-  /** Compares by identity, because a value may be empty. */
-  @SuppressWarnings("ReferenceEquality")
-  private static boolean isDeleted(byte[] value) {
-    return value == DELETED;
+    changedKeys.clear();
+    changedValues.clear();
+    staged.clear();
   }
 }

@@ -65,25 +65,14 @@ abstract class KvEngineContract {
     engine.write(
         new KvBatch()
             .put(bytes("c"), bytes("2"))
-            .deleteRange(bytes("a"), bytes("d"))
+            .delete(bytes("a"))
+            .delete(bytes("b"))
+            .delete(bytes("c"))
             .put(bytes("b"), bytes("3"))
             .put(bytes("e"), bytes("4"))
             .delete(bytes("e"))
             .delete(bytes("never there")));
     assertThat(dump()).containsExactly("b=3");
-  }
-
-  @Test
-  void deletingARangeLeavesItsEnd() {
-    engine.write(
-        new KvBatch()
-            .put(bytes("a"), bytes("1"))
-            .put(bytes("b"), bytes("1"))
-            .put(bytes("c"), bytes("1")));
-    engine.write(new KvBatch().deleteRange(bytes("a"), bytes("c")));
-    engine.write(new KvBatch().deleteRange(bytes("c"), bytes("c")));
-    engine.write(new KvBatch().deleteRange(bytes("d"), bytes("a")));
-    assertThat(dump()).containsExactly("c=1");
   }
 
   @Test
@@ -258,8 +247,8 @@ abstract class KvEngineContract {
           switch (random.nextInt(10)) {
             case 0 -> {
               byte[] to = randomKey(random);
-              batch.deleteRange(key, to);
               if (Arrays.compareUnsigned(key, to) < 0) {
+                model.subMap(key, to).keySet().forEach(batch::delete);
                 model.subMap(key, to).clear();
               }
             }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -27,15 +26,15 @@ final class RecordRingTest {
   void remembersValuesAndAbsence() {
     ring.put(bytes("a"), bytes("1"));
     ring.put(bytes("empty"), bytes(""));
-    ring.put(bytes("gone"), WriteBackCache.ABSENT);
+    ring.put(bytes("gone"), KvEngine.ABSENT);
     ring.keep(bytes("read"), bytes("2"));
-    ring.keep(bytes("never there"), WriteBackCache.ABSENT);
+    ring.keep(bytes("never there"), KvEngine.ABSENT);
 
     assertThat(ring.get(bytes("a"))).isEqualTo(bytes("1"));
-    assertThat(ring.get(bytes("empty"))).hasSize(0).isNotSameAs(WriteBackCache.ABSENT);
-    assertThat(ring.get(bytes("gone"))).isSameAs(WriteBackCache.ABSENT);
+    assertThat(ring.get(bytes("empty"))).hasSize(0).isNotSameAs(KvEngine.ABSENT);
+    assertThat(ring.get(bytes("gone"))).isSameAs(KvEngine.ABSENT);
     assertThat(ring.get(bytes("read"))).isEqualTo(bytes("2"));
-    assertThat(ring.get(bytes("never there"))).isSameAs(WriteBackCache.ABSENT);
+    assertThat(ring.get(bytes("never there"))).isSameAs(KvEngine.ABSENT);
     assertThat(ring.get(bytes("never seen"))).isNull();
   }
 
@@ -45,8 +44,8 @@ final class RecordRingTest {
       ring.put(bytes("a"), bytes(value));
       assertThat(ring.get(bytes("a"))).isEqualTo(bytes(value));
     }
-    ring.put(bytes("a"), WriteBackCache.ABSENT);
-    assertThat(ring.get(bytes("a"))).isSameAs(WriteBackCache.ABSENT);
+    ring.put(bytes("a"), KvEngine.ABSENT);
+    assertThat(ring.get(bytes("a"))).isSameAs(KvEngine.ABSENT);
     ring.put(bytes("a"), bytes("4"));
     assertThat(ring.get(bytes("a"))).isEqualTo(bytes("4"));
     assertThat(played(ring.freeze())).containsExactly("a=4");
@@ -102,7 +101,7 @@ final class RecordRingTest {
     ring.put(bytes("ab"), bytes("3"));
     ring.put(bytes("a much longer key"), bytes("4"));
     ring.put(bytes(""), bytes("5"));
-    ring.put(bytes("c"), WriteBackCache.ABSENT);
+    ring.put(bytes("c"), KvEngine.ABSENT);
     ring.keep(bytes("only read"), bytes("6"));
     DirtySegment segment = ring.freeze();
 
@@ -117,7 +116,7 @@ final class RecordRingTest {
     assertThat(played(segment)).isEqualTo(expected);
 
     ring.put(bytes("a"), bytes("9"));
-    ring.put(bytes("b"), WriteBackCache.ABSENT);
+    ring.put(bytes("b"), KvEngine.ABSENT);
     assertThat(played(segment)).isEqualTo(expected);
     assertThat(ring.get(bytes("a"))).isEqualTo(bytes("9"));
     assertThat(ring.get(bytes("ab"))).isEqualTo(bytes("3"));
@@ -147,13 +146,10 @@ final class RecordRingTest {
     ring.put(new byte[] {0x7F, 0, 0, 0, 0, 1}, bytes(""));
     List<Byte> firsts = new ArrayList<>();
     ring.freeze()
-        .playInto(
-            new Puts() {
-              @Override
-              public void put(byte[] key, byte[] value) {
-                firsts.add(key[0]);
-              }
-            });
+        .playInto((key, value) -> {
+          assertThat(value).isNotSameAs(KvEngine.ABSENT);
+          firsts.add(key[0]);
+        });
     assertThat(firsts).containsExactly((byte) 0x7F, (byte) 0x80);
   }
 
@@ -167,8 +163,7 @@ final class RecordRingTest {
     for (int step = 0; step < 60_000; step++) {
       String key = (char) ('a' + random.nextInt(4)) + "-" + random.nextInt(30);
       if (random.nextInt(3) == 0) {
-        byte[] value =
-            random.nextInt(5) == 0 ? WriteBackCache.ABSENT : new byte[random.nextInt(40)];
+        byte[] value = random.nextInt(5) == 0 ? KvEngine.ABSENT : new byte[random.nextInt(40)];
         random.nextBytes(value);
         long most = WriteBackCache.maxBytes(1, key.length() + value.length);
         if (!ring.hasRoomFor(most)) {
@@ -193,8 +188,8 @@ final class RecordRingTest {
         if (known != null || unwritten.containsKey(key)) {
           assertThat(known).as(key).isEqualTo(model.get(key));
         } else {
-          ring.keep(bytes(key), model.getOrDefault(key, WriteBackCache.ABSENT));
-          model.putIfAbsent(key, WriteBackCache.ABSENT);
+          ring.keep(bytes(key), model.getOrDefault(key, KvEngine.ABSENT));
+          model.putIfAbsent(key, KvEngine.ABSENT);
         }
       }
     }
@@ -316,31 +311,9 @@ final class RecordRingTest {
 
   private static List<String> played(KvWrites writes) {
     List<String> lines = new ArrayList<>();
-    writes.playInto(
-        new Puts() {
-          @Override
-          public void put(byte[] key, byte[] value) {
-            lines.add(text(key) + "=" + text(value));
-          }
-
-          @Override
-          public void delete(byte[] key) {
-            lines.add(text(key) + " deleted");
-          }
-        });
+    writes.playInto((key, value) ->
+        lines.add(text(key) + (KvEngine.isAbsent(value) ? " deleted" : "=" + text(value))));
     return lines;
-  }
-
-  private abstract static class Puts implements KvWrites.Sink {
-    @Override
-    public void delete(byte[] key) {
-      throw new AssertionError("unexpected deletion of " + Arrays.toString(key));
-    }
-
-    @Override
-    public void deleteRange(byte[] from, byte[] to) {
-      throw new AssertionError("unexpected range");
-    }
   }
 
   private static byte[] bytes(String text) {

@@ -8,6 +8,7 @@ import dev.flotilla.raft.fsm.NoRoomException;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Executor;
@@ -54,10 +55,15 @@ class WriteBackEngineTest extends SimulatedDiskContract {
           }
           case 6 -> {
             if (round % 50 == 0) {
-              engine.write(new KvBatch().deleteRange(bytes("jey-2"), bytes("key-3")));
-              model
-                  .keySet()
-                  .removeIf(other -> other.compareTo("jey-2") >= 0 && other.compareTo("key-3") < 0);
+              // Larger than the memory, so it bypasses the cache.
+              KvBatch batch = new KvBatch().put(bytes("large"), new byte[BYTES]);
+              for (String other : List.copyOf(model.keySet())) {
+                if (other.compareTo("jey-2") >= 0 && other.compareTo("key-3") < 0) {
+                  batch.delete(bytes(other));
+                  model.remove(other);
+                }
+              }
+              engine.write(batch);
             }
           }
           default -> assertThat(engine.get(bytes(key))).as(key).isEqualTo(model.get(key));

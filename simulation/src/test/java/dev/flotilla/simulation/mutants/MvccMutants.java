@@ -46,8 +46,8 @@ final class MvccMutants {
         of("compaction-removes-readable-history", "the compaction revision itself is removed")
             .edit(
                 "Compaction",
-                "&& MvccKeys.revision(key) < state.compactRevision()",
-                "&& MvccKeys.revision(key) <= state.compactRevision()"),
+                "MvccKeys.revision(key) < state.compactRevision()",
+                "MvccKeys.revision(key) <= state.compactRevision()"),
         of("compacted-history-read-until-removed", "a compacted revision is readable for a while")
             .edit(
                 "RangeReader",
