@@ -1,7 +1,6 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.Compare.CompareTarget;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
@@ -20,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
  * and the oldest has it. The keys are those of etcd's clients, so that these queue here too.
  */
 final class Claim implements AutoCloseable {
-  /** How often somebody who waits looks whether the place is still there. */
-  private static final Duration LOOK = Duration.ofSeconds(2);
+  /** How often a waiter checks that its lease is alive. */
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final KeyspaceCalls calls;
   private final Lease lease;
@@ -35,7 +34,7 @@ final class Claim implements AutoCloseable {
     this.createRevision = createRevision;
   }
 
-  /** What stands before the keys of all who want it. */
+  /** The prefix of all keys in the queue. */
   private static ByteString queue(String name) {
     return ByteString.copyFromUtf8(name + "/");
   }
@@ -67,7 +66,7 @@ final class Claim implements AutoCloseable {
    */
   static Optional<Claim> await(
       KeyspaceCalls calls, String name, String value, Duration ttl, Duration timeout) {
-    long startNanos = calls.nowNanos();
+    long startNanos = System.nanoTime();
     Claim claim = join(calls, name, value, ttl);
     while (true) {
       try {
@@ -80,7 +79,7 @@ final class Claim implements AutoCloseable {
         claim.close();
         return Optional.empty();
       } catch (FlotillaException e) {
-        if (!left(calls, startNanos, timeout).isPositive() || !calls.mayRetry(e)) {
+        if (!left(startNanos, timeout).isPositive() || !calls.mayRetry(e)) {
           claim.close();
           throw e;
         }
@@ -91,24 +90,15 @@ final class Claim implements AutoCloseable {
     }
   }
 
-  private static Duration left(KeyspaceCalls calls, long startNanos, Duration timeout) {
-    return timeout.minusNanos(calls.nowNanos() - startNanos);
+  private static Duration left(long startNanos, Duration timeout) {
+    return timeout.minusNanos(System.nanoTime() - startNanos);
   }
 
   private static Claim join(KeyspaceCalls calls, String name, String value, Duration ttl) {
     Lease lease = Lease.grant(calls, ttl);
     ByteString key = queue(name).concat(ByteString.copyFromUtf8(Long.toHexString(lease.id())));
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(key)
-            .setValue(ByteString.copyFromUtf8(value))
-            .setLease(lease.id())
-            .build();
-    TxnRequest txn =
-        TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put)).build();
     try {
-      long revision = calls.execute(Command.newBuilder().setTxn(txn)).getRevision();
-      return new Claim(calls, lease, key, revision);
+      return new Claim(calls, lease, key, calls.put(key, value, lease.id()));
     } catch (RuntimeException | Error e) {
       lease.close();
       throw e;
@@ -131,12 +121,12 @@ final class Claim implements AutoCloseable {
           new Watch(calls, ahead.get(ahead.size() - 2).getKey(), ByteString.EMPTY, revision + 1);
       Duration left;
       do {
-        left = left(calls, startNanos, timeout);
+        left = left(startNanos, timeout);
         if (!left.isPositive()) {
           return false;
         }
         checkPlace();
-      } while (!mayHaveChanged(before, left.compareTo(LOOK) < 0 ? left : LOOK));
+      } while (!mayHaveChanged(before, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
     }
   }
 
@@ -145,7 +135,7 @@ final class Claim implements AutoCloseable {
       return !before.next(time).isEmpty();
     } catch (NotAppliedException e) {
       if (e.reason() == Outcome.Reason.INVALID) {
-        return true; // somebody has given up the history just now
+        return true; // the history has just been compacted
       }
       throw e;
     }
@@ -178,7 +168,7 @@ final class Claim implements AutoCloseable {
 
   /** Replaces the value, if the place is still held. */
   void put(String value) {
-    TxnRequest txn =
+    TxnRequest.Builder txn =
         TxnRequest.newBuilder()
             .addCompare(
                 Compare.newBuilder()
@@ -191,9 +181,8 @@ final class Claim implements AutoCloseable {
                         PutRequest.newBuilder()
                             .setKey(key)
                             .setValue(ByteString.copyFromUtf8(value))
-                            .setIgnoreLease(true)))
-            .build();
-    if (!calls.execute(Command.newBuilder().setTxn(txn)).getTxn().getSucceeded()) {
+                            .setIgnoreLease(true)));
+    if (!calls.commit(txn).getTxn().getSucceeded()) {
       throw new NotAppliedException(Outcome.Reason.CONDITION, "the leadership is lost");
     }
   }

@@ -14,7 +14,6 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KeyWalk;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
@@ -73,12 +72,8 @@ final class ClientRuntime implements AutoCloseable {
   private record Pending(boolean command, Consumer<KvAnswer.Failed> answer) {
     void abandon() {
       answer.accept(
-          new KvAnswer.Failed(
-              0,
-              0,
-              FailureCode.UNAVAILABLE,
-              command ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED,
-              "the client was closed"));
+          KvAnswer.Failed.unanswered(
+              0, 0, FailureCode.UNAVAILABLE, command, "the client was closed"));
     }
   }
 
@@ -189,7 +184,7 @@ final class ClientRuntime implements AutoCloseable {
     return untilClosed(request instanceof MvccRequest.Execute, answer, answer::complete);
   }
 
-  /** Has the answer come when the client is closed, at the latest. */
+  /** Completes the answer when the client is closed, at the latest. */
   private <A> CompletableFuture<A> untilClosed(
       boolean command, CompletableFuture<A> answer, Consumer<KvAnswer.Failed> abandon) {
     if (!answer.isDone()) {
@@ -274,13 +269,7 @@ final class ClientRuntime implements AutoCloseable {
     return await(
         execute(request, options),
         options,
-        message ->
-            new KvAnswer.Failed(
-                0,
-                0,
-                FailureCode.TIMEOUT,
-                command ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED,
-                message));
+        message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, command, message));
   }
 
   private <T> T await(

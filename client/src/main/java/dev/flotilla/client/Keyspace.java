@@ -1,10 +1,8 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
-import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
@@ -82,7 +80,7 @@ public final class Keyspace {
    * @return the keyspace's new revision
    */
   public long put(String key, String value) {
-    return put(key, value, 0);
+    return calls.put(ByteString.copyFromUtf8(key), value, 0);
   }
 
   /**
@@ -96,17 +94,7 @@ public final class Keyspace {
    * @return the keyspace's new revision
    */
   public long put(String key, String value, Lease lease) {
-    return put(key, value, lease.id());
-  }
-
-  private long put(String key, String value, long lease) {
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
-            .setValue(ByteString.copyFromUtf8(value))
-            .setLease(lease)
-            .build();
-    return execute(RequestOp.newBuilder().setRequestPut(put)).getRevision();
+    return calls.put(ByteString.copyFromUtf8(key), value, lease.id());
   }
 
   /**
@@ -121,17 +109,9 @@ public final class Keyspace {
   public boolean delete(String key) {
     DeleteRangeRequest delete =
         DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-    return execute(RequestOp.newBuilder().setRequestDeleteRange(delete))
-            .getTxn()
-            .getResponses(0)
-            .getResponseDeleteRange()
-            .getDeleted()
-        > 0;
-  }
-
-  private CommandResult execute(RequestOp.Builder operation) {
-    return calls.execute(
-        Command.newBuilder().setTxn(TxnRequest.newBuilder().addSuccess(operation)));
+    RequestOp.Builder operation = RequestOp.newBuilder().setRequestDeleteRange(delete);
+    CommandResult result = calls.commit(TxnRequest.newBuilder().addSuccess(operation));
+    return result.getTxn().getResponses(0).getResponseDeleteRange().getDeleted() > 0;
   }
 
   /**

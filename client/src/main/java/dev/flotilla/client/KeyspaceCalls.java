@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest.Consistency;
@@ -7,14 +8,16 @@ import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
-import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.GetState;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.range.RangePages;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,10 +46,6 @@ final class KeyspaceCalls {
     this.group = group;
   }
 
-  long nowNanos() {
-    return System.nanoTime();
-  }
-
   void after(long delayNanos, Runnable task) {
     cluster.after(delayNanos, task);
   }
@@ -61,13 +60,13 @@ final class KeyspaceCalls {
    * may refuse requests at once. An interrupt or the end of the client ends all waiting.
    */
   boolean mayRetry(FlotillaException failure) {
-    boolean mayPass =
+    boolean temporary =
         !(failure instanceof NotAppliedException refused)
             || refused.reason() == Outcome.Reason.UNAVAILABLE;
-    if (mayPass && !isStopped()) {
+    if (temporary && !isStopped()) {
       LockSupport.parkNanos(this, RETRY_NANOS);
     }
-    return mayPass && !isStopped();
+    return temporary && !isStopped();
   }
 
   private boolean isStopped() {
@@ -88,6 +87,18 @@ final class KeyspaceCalls {
     return result;
   }
 
+  CommandResult commit(TxnRequest.Builder txn) {
+    return execute(Command.newBuilder().setTxn(txn));
+  }
+
+  /** Sets a key and returns the keyspace's new revision. Lease 0 = none. */
+  long put(ByteString key, String value, long lease) {
+    PutRequest.Builder put =
+        PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value));
+    RequestOp.Builder operation = RequestOp.newBuilder().setRequestPut(put.setLease(lease));
+    return commit(TxnRequest.newBuilder().addSuccess(operation)).getRevision();
+  }
+
   /** Sees every write that was answered before. */
   RangeResponse range(RangeRequest range) {
     RangePages pages = new RangePages(range);
@@ -103,37 +114,26 @@ final class KeyspaceCalls {
     return read(STATE, Consistency.LINEARIZABLE, 0, false, options).result().getRevision();
   }
 
-  /** The newest revision of a replica, and the log index up to which it has applied. */
-  record State(long revision, long index) {}
-
   /**
    * Waits until some replica has applied a log index.
    *
    * @return empty when there was no answer in time
    */
-  Optional<State> await(long minIndex, long timeoutNanos) {
+  Optional<MvccAnswer.Read> await(long minIndex, long timeoutNanos) {
     // Its answer is small whatever has happened: many may wait at a time.
     CallOptions limited =
         new CallOptions(Math.clamp(timeoutNanos, 1, options.timeoutNanos()), null);
-    return attempt(() -> read(STATE, Consistency.STALE, minIndex, false, limited))
-        .map(answer -> new State(answer.result().getRevision(), answer.index()));
+    return attempt(() -> read(STATE, Consistency.STALE, minIndex, false, limited));
   }
-
-  /** A page of the history, and the state of the replica that has answered. */
-  record Events(EventPage page, State state) {}
 
   /**
    * Reads a page of the history from any replica that has applied a log index.
    *
    * @return empty when there was no answer in time
    */
-  Optional<Events> events(ReadEvents.Builder events, long minIndex) {
+  Optional<MvccAnswer.Read> events(ReadEvents.Builder events, long minIndex) {
     Query query = Query.newBuilder().setEvents(events).build();
-    return attempt(() -> read(query, Consistency.STALE, minIndex, true, options))
-        .map(answer ->
-            new Events(
-                answer.result().getEvents(),
-                new State(answer.result().getRevision(), answer.index())));
+    return attempt(() -> read(query, Consistency.STALE, minIndex, true, options));
   }
 
   private Optional<MvccAnswer.Read> attempt(Supplier<MvccAnswer.Read> read) {

@@ -39,7 +39,7 @@ public final class Lease implements AutoCloseable {
   }
 
   static Lease grant(KeyspaceCalls calls, Duration ttl) {
-    long sentNanos = calls.nowNanos();
+    long sentNanos = System.nanoTime();
     long seconds = ttl.plusSeconds(1).minusNanos(1).toSeconds();
     GrantLease grant = GrantLease.newBuilder().setTtlSeconds(Math.max(1, seconds)).build();
     return new Lease(calls, calls.execute(Command.newBuilder().setGrantLease(grant)), sentNanos);
@@ -48,11 +48,11 @@ public final class Lease implements AutoCloseable {
   private void renewed(long sentNanos) {
     endNanos = sentNanos + ttlNanos;
     calls.after(ttlNanos / 3, this::renew);
-    calls.after(endNanos - calls.nowNanos(), this::endWhenOver);
+    calls.after(endNanos - System.nanoTime(), this::endWhenOver);
   }
 
   private void endWhenOver() {
-    if (calls.nowNanos() - endNanos >= 0) {
+    if (System.nanoTime() - endNanos >= 0) {
       ended.complete(null);
     }
   }
@@ -61,7 +61,7 @@ public final class Lease implements AutoCloseable {
     if (ended.isDone()) {
       return;
     }
-    long sentNanos = calls.nowNanos();
+    long sentNanos = System.nanoTime();
     RenewLeases.Builder renew = RenewLeases.newBuilder().addIds(id);
     calls
         .submit(Command.newBuilder().setRenewLeases(renew))
@@ -90,7 +90,7 @@ public final class Lease implements AutoCloseable {
    * }
    */
   public boolean isAlive() {
-    return !ended.isDone() && calls.nowNanos() - endNanos < 0;
+    return !ended.isDone() && System.nanoTime() - endNanos < 0;
   }
 
   /**

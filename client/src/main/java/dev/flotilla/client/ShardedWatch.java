@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * }
  */
 public final class ShardedWatch {
-  /** How long a group is asked for news when nobody calls {@link #next} any more. */
-  private static final Duration ASKED = Duration.ofSeconds(30);
+  /** How long a group is polled when nobody calls {@link #next} any more. */
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
   private static final class Part {
     final Watch watch;
@@ -39,7 +39,7 @@ public final class ShardedWatch {
     long next;
 
     /** Of the group's next changes; null = not asked for. */
-    @Nullable CompletableFuture<List<Change>> news;
+    @Nullable CompletableFuture<List<Change>> poll;
 
     Part(Watch watch) {
       this.watch = watch;
@@ -47,12 +47,12 @@ public final class ShardedWatch {
     }
 
     CompletableFuture<List<Change>> ask() {
-      if (news == null) {
-        news =
+      if (poll == null) {
+        poll =
             CompletableFuture.supplyAsync(
-                () -> watch.next(ASKED), task -> Thread.ofVirtual().start(task));
+                () -> watch.next(POLL_TIMEOUT), Thread::startVirtualThread);
       }
-      return news;
+      return poll;
     }
   }
 
@@ -121,8 +121,10 @@ public final class ShardedWatch {
       }
       List<Change> changes = new ArrayList<>();
       for (Part part : parts.values()) {
-        if (part.news != null && part.news.isDone() && (changes.isEmpty() || !failed(part.news))) {
-          changes.addAll(take(part, part.news));
+        if (part.poll != null
+            && part.poll.isDone()
+            && (changes.isEmpty() || !part.poll.isCompletedExceptionally())) {
+          changes.addAll(take(part, part.poll));
         }
       }
       if (!changes.isEmpty()) {
@@ -131,23 +133,14 @@ public final class ShardedWatch {
     }
   }
 
-  private static boolean failed(CompletableFuture<?> news) {
-    return news.isCompletedExceptionally();
-  }
-
-  private static List<Change> take(Part part, CompletableFuture<List<Change>> news) {
-    part.news = null;
-    try {
-      List<Change> changes = news.get();
-      part.next = part.watch.revision();
-      return changes;
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof FlotillaException failure) {
-        throw failure;
-      }
-      throw new IllegalStateException("a watch failed", e.getCause());
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("it was done", e);
+  private static List<Change> take(Part part, CompletableFuture<List<Change>> poll) {
+    part.poll = null;
+    if (poll.isCompletedExceptionally()) {
+      throw poll.exceptionNow() instanceof FlotillaException failure
+          ? failure
+          : new IllegalStateException("a watch failed", poll.exceptionNow());
     }
+    part.next = part.watch.revision();
+    return poll.resultNow();
   }
 }

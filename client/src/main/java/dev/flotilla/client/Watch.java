@@ -1,6 +1,7 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.Event.EventType;
 import dev.flotilla.proto.mvcc.v1.EventPage;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Follows the changes of some keys of a {@link Keyspace}: each change once, in order, and all of
@@ -81,36 +83,37 @@ public final class Watch {
    *     UNAVAILABLE} when the thread is interrupted or the client is closed
    */
   public List<Change> next(Duration timeout) {
-    long startNanos = calls.nowNanos();
+    long startNanos = System.nanoTime();
     List<Event> events = new ArrayList<>();
     int offset = 0;
     boolean upToDate = false;
     while (true) {
       if (!upToDate) {
-        Optional<KeyspaceCalls.Events> answer = calls.events(from(offset), index);
+        Optional<MvccAnswer.Read> answer = calls.events(from(offset), index);
         if (answer.isPresent()) {
-          EventPage page = answer.get().page();
+          EventPage page = answer.get().result().getEvents();
           events.addAll(page.getEventsList());
           offset = page.getNextOffset();
           if (offset != 0) {
             continue; // the rest of the revision
           }
-          index = Math.max(index, answer.get().state().index());
+          index = Math.max(index, answer.get().index());
           revision = Math.max(revision, page.getNextRevision());
           if (!events.isEmpty()) {
             return events.stream().map(this::change).toList();
           }
-          upToDate = revision > answer.get().state().revision();
+          upToDate = revision > answer.get().result().getRevision();
         }
       }
-      Duration left = timeout.minusNanos(calls.nowNanos() - startNanos);
+      Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
       if (!left.isPositive()) {
         return List.of(); // half of a revision is read again by the next call
       }
       if (upToDate) {
-        Optional<KeyspaceCalls.State> news = calls.await(index + 1, nanos(left));
-        index = news.map(KeyspaceCalls.State::index).orElse(index);
-        upToDate = news.isEmpty() || news.get().revision() < revision;
+        Optional<MvccAnswer.Read> applied =
+            calls.await(index + 1, TimeUnit.NANOSECONDS.convert(left));
+        index = applied.map(MvccAnswer.Read::index).orElse(index);
+        upToDate = applied.isEmpty() || applied.get().result().getRevision() < revision;
       }
     }
   }
@@ -121,11 +124,6 @@ public final class Watch {
         .setOffset(offset)
         .setKey(key)
         .setRangeEnd(rangeEnd);
-  }
-
-  /** Enough for one request, which no caller waits for so long. */
-  private static long nanos(Duration left) {
-    return left.compareTo(Duration.ofDays(1)) > 0 ? Duration.ofDays(1).toNanos() : left.toNanos();
   }
 
   private Change change(Event event) {

@@ -1,5 +1,6 @@
 package dev.flotilla.client.cluster;
 
+import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import java.util.Locale;
 import java.util.Optional;
@@ -69,46 +70,34 @@ public record ClusterEvent(
    * its leader is implied by the leader's own event.
    */
   static Optional<ClusterEvent> of(String node, NodeEvent event) {
-    return switch (event.getKind()) {
-      case EVENT_KIND_LEADER -> event(node, event, Kind.LEADER, Severity.INFO);
-      case EVENT_KIND_CAMPAIGN ->
-          event(
-              node,
-              event,
-              Kind.ELECTION,
-              event.getLostLeader() == 0 ? Severity.INFO : Severity.WARN);
-      case EVENT_KIND_MEMBERS -> event(node, event, Kind.MEMBERS, Severity.INFO);
-      case EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER ->
-          event(node, event, Kind.MEMBERS, Severity.WARN);
-      case EVENT_KIND_SNAPSHOT -> event(node, event, Kind.SNAPSHOT, Severity.INFO);
-      case EVENT_KIND_FAILED -> event(node, event, Kind.FAILED, Severity.BAD);
-      case EVENT_KIND_DISK_FULL -> event(node, event, Kind.DISK, Severity.BAD);
-      case EVENT_KIND_DISK_AVAILABLE -> event(node, event, Kind.DISK, Severity.INFO);
-      case EVENT_KIND_ADMIN ->
-          event(
-              node,
-              event.toBuilder()
-                  .setText(event.getCaller() + ": " + event.getText() + ": " + event.getResult())
-                  .build(),
-              Kind.CONFIGURATION,
-              Severity.INFO);
-      case EVENT_KIND_STARTED, EVENT_KIND_STOPPING ->
-          event(node, event, Kind.CONFIGURATION, Severity.INFO);
-      case EVENT_KIND_FOLLOWER, EVENT_KIND_NO_LEADER, EVENT_KIND_UNSPECIFIED, UNRECOGNIZED ->
-          Optional.empty();
-    };
-  }
-
-  private static Optional<ClusterEvent> event(
-      String node, NodeEvent event, Kind kind, Severity severity) {
+    Kind kind =
+        switch (event.getKind()) {
+          case EVENT_KIND_LEADER -> Kind.LEADER;
+          case EVENT_KIND_CAMPAIGN -> Kind.ELECTION;
+          case EVENT_KIND_MEMBERS, EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Kind.MEMBERS;
+          case EVENT_KIND_SNAPSHOT -> Kind.SNAPSHOT;
+          case EVENT_KIND_FAILED -> Kind.FAILED;
+          case EVENT_KIND_DISK_FULL, EVENT_KIND_DISK_AVAILABLE -> Kind.DISK;
+          case EVENT_KIND_ADMIN, EVENT_KIND_STARTED, EVENT_KIND_STOPPING -> Kind.CONFIGURATION;
+          case EVENT_KIND_FOLLOWER, EVENT_KIND_NO_LEADER, EVENT_KIND_UNSPECIFIED, UNRECOGNIZED ->
+              null;
+        };
+    if (kind == null) {
+      return Optional.empty();
+    }
+    Severity severity =
+        switch (event.getKind()) {
+          case EVENT_KIND_FAILED, EVENT_KIND_DISK_FULL -> Severity.BAD;
+          case EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Severity.WARN;
+          case EVENT_KIND_CAMPAIGN -> event.getLostLeader() == 0 ? Severity.INFO : Severity.WARN;
+          default -> Severity.INFO;
+        };
+    String group = event.getGroup() == 0 ? null : event.getGroupName();
+    String text =
+        event.getKind() == EventKind.EVENT_KIND_ADMIN
+            ? event.getCaller() + ": " + event.getText() + ": " + event.getResult()
+            : event.getText();
     return Optional.of(
-        new ClusterEvent(
-            event.getAtMillis(),
-            kind,
-            severity,
-            event.getGroup() == 0 ? null : event.getGroupName(),
-            node,
-            event.getTerm(),
-            event.getText()));
+        new ClusterEvent(event.getAtMillis(), kind, severity, group, node, event.getTerm(), text));
   }
 }

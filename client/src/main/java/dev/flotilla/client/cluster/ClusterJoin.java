@@ -306,7 +306,7 @@ final class ClusterJoin {
       }
     }
     groups.forEach(group ->
-        before.group(group.id()).flatMap(last -> service(last, group)).ifPresent(events::add));
+        before.group(group.id()).flatMap(last -> availability(last, group)).ifPresent(events::add));
     events.sort(Comparator.comparingLong(ClusterEvent::atMillis));
     return events;
   }
@@ -323,17 +323,11 @@ final class ClusterJoin {
   }
 
   /** A group that stopped to take writes, or takes them again. */
-  private Optional<ClusterEvent> service(Group last, Group now) {
+  private Optional<ClusterEvent> availability(Group last, Group now) {
     if (last.hasQuorum() && !now.hasQuorum()) {
-      int voters = now.voters().size();
-      int left = voters - now.missingVoters().size();
+      Severity severity = now.isMeta() ? Severity.WARN : Severity.BAD;
       return Optional.of(
-          event(
-              now,
-              Kind.QUORUM_LOST,
-              now.isMeta() ? Severity.WARN : Severity.BAD,
-              " takes no writes: %d of %d voters %s"
-                  .formatted(left, voters, left == 1 ? "answers" : "answer")));
+          event(now, Kind.QUORUM_LOST, severity, " takes no writes: " + now.answeringVoters()));
     }
     if (last.leader() != null && now.leader() == null) {
       return Optional.of(event(now, Kind.LEADERLESS, Severity.WARN, " has no leader that answers"));

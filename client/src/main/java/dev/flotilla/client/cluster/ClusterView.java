@@ -152,6 +152,13 @@ public record ClusterView(
       return Math.max(0, voters / 2 + 1 - (voters - missingVoters().size()));
     }
 
+    /** As in {@code 1 of 3 voters answers}. */
+    String answeringVoters() {
+      int voters = voters().size();
+      int answering = voters - missingVoters().size();
+      return answering + " of " + voters + " voters " + (answering == 1 ? "answers" : "answer");
+    }
+
     public boolean hasQuorum() {
       return lackingForQuorum() == 0;
     }

@@ -35,7 +35,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
   /** An election takes less, unless something prevents it. */
   static final long ELECTION_MILLIS = 5_000;
 
-  private static final long NEWS_MILLIS = 5_000;
+  private static final long RECENT_MILLIS = 5_000;
   private static final int MAX_NAMED = 4;
 
   public Diagnosis {
@@ -123,7 +123,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         boolean lasts = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
         add(
             group,
-            answering(group) + (lasts ? ", but elect no leader" : " and elect a leader"),
+            group.answeringVoters() + (lasts ? ", but elect no leader" : " and elect a leader"),
             lasts
                 ? "check the network between them, and their disks"
                 : "wait, that takes a second or two",
@@ -165,7 +165,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       stopped.forEach(member -> named.add(member.node().id()));
       add(
           group,
-          answering(group),
+          group.answeringVoters(),
           start(stopped, lacking),
           stopped.stream()
               .filter(member -> member.state() == State.UNREACHABLE)
@@ -189,12 +189,6 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         verb = next;
       }
       return list(names, needed == 1 ? "or" : "and");
-    }
-
-    private static String answering(Group group) {
-      int voters = group.voters().size();
-      int answering = voters - group.missingVoters().size();
-      return answering + " of " + voters + " voters " + (answering == 1 ? "answers" : "answer");
     }
 
     private void examine(Node node) {
@@ -233,9 +227,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         return;
       }
       // A node that has just died was heard a moment ago.
-      boolean isNews =
-          node.status().getNode() != 0 && view.atMillis() - node.sinceMillis() < NEWS_MILLIS;
-      if (!isNews && groups.stream().anyMatch(group -> isHeard(group, node))) {
+      boolean isRecent =
+          node.status().getNode() != 0 && view.atMillis() - node.sinceMillis() < RECENT_MILLIS;
+      if (!isRecent && groups.stream().anyMatch(group -> isHeard(group, node))) {
         add(
             node,
             names(groups),

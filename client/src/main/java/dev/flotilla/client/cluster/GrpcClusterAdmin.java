@@ -121,7 +121,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   /**
    * Tells a node without data that its groups are new.
    *
-   * @return why it did not take the word; empty when it did, or has its groups already
+   * @return why it refused; empty when it accepted, or has its groups already
    */
   public CompletableFuture<Optional<String>> begin(String address, Deadline deadline) {
     CompletableFuture<Optional<String>> answer = new CompletableFuture<>();

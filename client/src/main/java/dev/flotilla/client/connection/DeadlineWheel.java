@@ -72,11 +72,7 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
   }
 
   /** Does nothing when the item is on no wheel. */
-  void remove(T item) {
-    unlink(item);
-  }
-
-  private void unlink(Item item) {
+  void remove(Item item) {
     Item previous = item.previous;
     Item next = item.next;
     if (previous == null || next == null) {
@@ -117,7 +113,7 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
     while (item != null && item != head) {
       Item following = item.next;
       if (item.tick <= nowTick) {
-        unlink(item);
+        remove(item);
         expired.accept((T) item);
       }
       item = following;

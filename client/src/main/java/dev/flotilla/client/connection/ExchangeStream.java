@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExchangeStream {
 
-  /** Called on the event loop. */
+  /** Called on the event loop, and never after {@link ExchangeStream#abandon}. */
   interface Listener {
     /** The stream accepts more requests. First called when it is connected. */
-    void onReady(ExchangeStream stream);
+    void onReady();
 
-    void onReplies(ExchangeStream stream, List<Reply> replies);
+    void onReplies(List<Reply> replies);
 
     /** Called once, as the last call. */
-    void onClosed(ExchangeStream stream, Status status);
+    void onClosed(Status status);
   }
 
   // Bytes that gRPC buffers before isReady() turns false.
@@ -40,7 +40,6 @@ final class ExchangeStream {
   private final Listener listener;
   private final ManagedChannel channel;
   private @Nullable ClientCallStreamObserver<RequestBatch> requests;
-  private boolean answered;
   private boolean closed;
 
   /**
@@ -55,11 +54,6 @@ final class ExchangeStream {
 
   void start() {
     ClientGrpc.newStub(channel).withOnReadyThreshold(READY_BYTES).exchange(new Callbacks());
-  }
-
-  /** Whether the node has answered on this stream. */
-  boolean hasAnswered() {
-    return answered;
   }
 
   boolean isReady() {
@@ -80,32 +74,20 @@ final class ExchangeStream {
   }
 
   private void closeWith(Status status) {
-    if (!closed) {
-      abandon();
-      listener.onClosed(this, status);
-    }
+    abandon();
+    listener.onClosed(status);
   }
 
   private final class Callbacks implements ClientResponseObserver<RequestBatch, ReplyBatch> {
     @Override
     public void beforeStart(ClientCallStreamObserver<RequestBatch> stream) {
       requests = stream;
-      stream.setOnReadyHandler(() ->
-          onLoop(() -> {
-            if (!closed) {
-              listener.onReady(ExchangeStream.this);
-            }
-          }));
+      stream.setOnReadyHandler(() -> onLoop(listener::onReady));
     }
 
     @Override
     public void onNext(ReplyBatch batch) {
-      onLoop(() -> {
-        if (!closed) {
-          answered = true;
-          listener.onReplies(ExchangeStream.this, batch.getRepliesList());
-        }
-      });
+      onLoop(() -> listener.onReplies(batch.getRepliesList()));
     }
 
     @Override
@@ -120,11 +102,13 @@ final class ExchangeStream {
 
     private void onLoop(Runnable action) {
       if (loop.inEventLoop()) {
-        action.run();
+        if (!closed) {
+          action.run();
+        }
         return;
       }
       try {
-        loop.execute(action);
+        loop.execute(() -> onLoop(action));
       } catch (RejectedExecutionException loopsEnded) {
         // The network was closed after all its clients; no request waits for this callback.
         channel.shutdownNow();

@@ -6,11 +6,9 @@ import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -83,13 +81,13 @@ public final class GrpcConnections implements NodeConnections {
   @Override
   public NodeChannel to(int node) {
     Connections client = clients.get(node);
-    return client == null ? Unwanted.INSTANCE : client.small;
+    return client == null ? RemovedNode.INSTANCE : client.small;
   }
 
   @Override
   public NodeChannel forLargeAnswers(int node) {
     Connections client = clients.get(node);
-    return client == null ? Unwanted.INSTANCE : client.large;
+    return client == null ? RemovedNode.INSTANCE : client.large;
   }
 
   @Override
@@ -115,15 +113,13 @@ public final class GrpcConnections implements NodeConnections {
         }
       }
     });
-    for (Iterator<Map.Entry<Integer, Connections>> all = clients.entrySet().iterator();
-        all.hasNext(); ) {
-      Map.Entry<Integer, Connections> entry = all.next();
-      if (!addresses.containsKey(entry.getKey())) {
-        all.remove();
-        leave(entry.getValue());
-        log.debug("node n{} is not asked any more", entry.getKey());
+    clients.forEach((node, client) -> {
+      if (!addresses.containsKey(node)) {
+        clients.remove(node);
+        leave(client);
+        log.debug("node n{} is not asked any more", node);
       }
-    }
+    });
     closeLeaving();
   }
 
@@ -165,7 +161,7 @@ public final class GrpcConnections implements NodeConnections {
   }
 
   /** Refuses requests to a node that was removed after the caller chose it. */
-  private enum Unwanted implements NodeChannel {
+  private enum RemovedNode implements NodeChannel {
     INSTANCE;
 
     @Override
@@ -178,24 +174,16 @@ public final class GrpcConnections implements NodeConnections {
         int group,
         ByteString query,
         ReadConsistency consistency,
+        long minIndex,
         int timeoutMillis,
         Consumer<Reply> onReply) {
       refuse(onReply);
     }
 
-    @Override
-    public void queryAfter(
-        int group, ByteString query, long minIndex, int timeoutMillis, Consumer<Reply> onReply) {
-      refuse(onReply);
-    }
-
     private static void refuse(Consumer<Reply> onReply) {
       onReply.accept(
-          Reply.newBuilder()
-              .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
-              .setError(ErrorCode.ERROR_CODE_UNAVAILABLE)
-              .setMessage("the node is no longer a member")
-              .build());
+          PendingRequest.notApplied(
+              ErrorCode.ERROR_CODE_UNAVAILABLE, "the node is no longer a member"));
     }
   }
 }

@@ -1,12 +1,13 @@
 package dev.flotilla.client.connection;
 
+import static dev.flotilla.client.connection.PendingRequest.notApplied;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.net.Backoff;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.RequestBatch;
@@ -26,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,7 +105,6 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private final NodeAddress address;
   private final Options options;
   private final Network network;
-  private final LongSupplier nanoTime;
   private final EventLoop loop;
 
   // Shared with submitting threads.
@@ -138,26 +137,16 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
    * @param address {@code host:port} of the node's gRPC server
    */
   public NodeClient(String address, Options options, Network network) {
-    this(address, options, network, RandomGenerator.getDefault(), System::nanoTime);
-  }
-
-  NodeClient(
-      String address,
-      Options options,
-      Network network,
-      RandomGenerator random,
-      LongSupplier nanoTime) {
     this.address = NodeAddress.parse(address);
     this.options = options;
     this.network = network;
-    this.nanoTime = nanoTime;
     this.loop = network.nextLoop();
     this.backoff =
         new Backoff(
             Math.min(FIRST_BACKOFF_NANOS, options.maxBackoffMillis * 1_000_000L),
             options.maxBackoffMillis * 1_000_000L,
-            random);
-    this.redialAtNanos = nanoTime.getAsLong();
+            RandomGenerator.getDefault());
+    this.redialAtNanos = System.nanoTime();
     this.deadlines = new DeadlineWheel<>(WHEEL_SLOTS, TICK_NANOS, redialAtNanos);
   }
 
@@ -176,14 +165,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   @Override
   public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
-    submit(
-        group,
-        PendingRequest.Kind.COMMAND,
-        command,
-        ReadConsistency.READ_CONSISTENCY_UNSPECIFIED,
-        0,
-        timeoutMillis,
-        onReply);
+    submit(group, command, null, 0, timeoutMillis, onReply);
   }
 
   /** The future completes on the event loop, never exceptionally. */
@@ -198,37 +180,24 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       int group,
       ByteString query,
       ReadConsistency consistency,
+      long minIndex,
       int timeoutMillis,
       Consumer<Reply> onReply) {
-    submit(group, PendingRequest.Kind.QUERY, query, consistency, 0, timeoutMillis, onReply);
-  }
-
-  @Override
-  public void queryAfter(
-      int group, ByteString query, long minIndex, int timeoutMillis, Consumer<Reply> onReply) {
-    submit(
-        group,
-        PendingRequest.Kind.QUERY,
-        query,
-        ReadConsistency.READ_CONSISTENCY_STALE,
-        minIndex,
-        timeoutMillis,
-        onReply);
+    submit(group, query, consistency, minIndex, timeoutMillis, onReply);
   }
 
   /** The future completes on the event loop, never exceptionally. */
   public CompletableFuture<Reply> query(
       int group, ByteString query, ReadConsistency consistency, int timeoutMillis) {
     CompletableFuture<Reply> future = new CompletableFuture<>();
-    query(group, query, consistency, timeoutMillis, future::complete);
+    query(group, query, consistency, 0, timeoutMillis, future::complete);
     return future;
   }
 
   private void submit(
       int group,
-      PendingRequest.Kind kind,
       ByteString body,
-      ReadConsistency consistency,
+      @Nullable ReadConsistency consistency,
       long minIndex,
       int timeoutMillis,
       Consumer<Reply> onReply) {
@@ -237,9 +206,9 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       onReply.accept(notApplied(ErrorCode.ERROR_CODE_TOO_LARGE, message));
       return;
     }
-    long deadline = nanoTime.getAsLong() + Math.max(1, timeoutMillis) * 1_000_000L;
+    long deadline = System.nanoTime() + Math.max(1, timeoutMillis) * 1_000_000L;
     PendingRequest request =
-        new PendingRequest(group, kind, body, consistency, minIndex, deadline, onReply);
+        new PendingRequest(group, body, consistency, minIndex, deadline, onReply);
     if (!admit(request)) {
       String message = "too many requests to " + address + " wait for an answer";
       onReply.accept(notApplied(ErrorCode.ERROR_CODE_OVERLOADED, message));
@@ -270,10 +239,6 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         finish(r, notApplied(ErrorCode.ERROR_CODE_UNAVAILABLE, "this client is closed"));
       }
     }
-  }
-
-  private static Reply notApplied(ErrorCode error, String message) {
-    return PendingRequest.refusal(Outcome.OUTCOME_NOT_APPLIED, error, message);
   }
 
   // ---- event loop only ----
@@ -314,7 +279,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   }
 
   private boolean dial() {
-    if (nanoTime.getAsLong() - redialAtNanos < 0) {
+    if (System.nanoTime() - redialAtNanos < 0) {
       return false;
     }
     clusterNamed = false;
@@ -329,7 +294,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     if (!clusterNamed) {
       batch.setClusterId(options.clusterId);
     }
-    long now = nanoTime.getAsLong();
+    long now = System.nanoTime();
     long bytes = 0;
     while (batch.getRequestsCount() < MAX_BATCH_REQUESTS && sent.size() < options.maxUnanswered) {
       PendingRequest next = unsent.peek();
@@ -379,9 +344,9 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private void tick() {
     ticking = false;
     distantTick = null;
-    deadlines.advance(nanoTime.getAsLong(), this::expire);
+    deadlines.advance(System.nanoTime(), this::expire);
     if (!ticking && lastId == lastIdAtTick && unsent.isEmpty() && deadlines.size() > 0) {
-      long nanos = Math.min(deadlines.nanosToNext(nanoTime.getAsLong()), MAX_TICK_NANOS);
+      long nanos = Math.min(deadlines.nanosToNext(System.nanoTime()), MAX_TICK_NANOS);
       distantTick = loop.schedule(this::tick, nanos, TimeUnit.NANOSECONDS);
     } else {
       tickLater();
@@ -425,17 +390,12 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   private final class StreamListener implements ExchangeStream.Listener {
     @Override
-    public void onReady(ExchangeStream from) {
-      if (from == stream) {
-        pump();
-      }
+    public void onReady() {
+      pump();
     }
 
     @Override
-    public void onReplies(ExchangeStream from, List<Reply> replies) {
-      if (from != stream) {
-        return;
-      }
+    public void onReplies(List<Reply> replies) {
       if (!connected) {
         connected = true;
         backoff.reset();
@@ -454,10 +414,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     }
 
     @Override
-    public void onClosed(ExchangeStream from, Status status) {
-      if (from != stream) {
-        return;
-      }
+    public void onClosed(Status status) {
+      boolean hadAnswered = connected;
       stream = null;
       connected = false;
       String reason =
@@ -467,7 +425,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         whyDown = reason;
       }
       // A stream that worked is reopened at once: usually the node's process has restarted.
-      redialAtNanos = nanoTime.getAsLong() + (from.hasAnswered() ? 0 : backoff.nextNanos());
+      redialAtNanos = System.nanoTime() + (hadAnswered ? 0 : backoff.nextNanos());
       // The service ends a stream with FAILED_PRECONDITION only if it accepted no request from it.
       boolean refused = status.getCode() == Status.Code.FAILED_PRECONDITION;
       failSent(refused, reason);

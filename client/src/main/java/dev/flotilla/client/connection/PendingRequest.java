@@ -7,22 +7,19 @@ import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** A request of a {@link NodeClient}. After submission only the client's event loop uses it. */
 final class PendingRequest extends DeadlineWheel.Item {
   /** Added to the size of each body for the limit of outstanding bytes. */
   static final int OVERHEAD_BYTES = 64;
 
-  /** Only a command can have an effect. */
-  enum Kind {
-    COMMAND,
-    QUERY
-  }
-
   private final int group;
-  private final Kind kind;
   private final ByteString body;
-  private final ReadConsistency consistency;
+
+  /** Null for a command. */
+  private final @Nullable ReadConsistency consistency;
+
   private final long minIndex;
   private final long deadlineNanos;
   private final Consumer<Reply> onReply;
@@ -31,14 +28,12 @@ final class PendingRequest extends DeadlineWheel.Item {
 
   PendingRequest(
       int group,
-      Kind kind,
       ByteString body,
-      ReadConsistency consistency,
+      @Nullable ReadConsistency consistency,
       long minIndex,
       long deadlineNanos,
       Consumer<Reply> onReply) {
     this.group = group;
-    this.kind = kind;
     this.body = body;
     this.consistency = consistency;
     this.minIndex = minIndex;
@@ -72,11 +67,9 @@ final class PendingRequest extends DeadlineWheel.Item {
             .setId(newId)
             .setGroup(group)
             .setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, leftMillis));
-    return switch (kind) {
-      case COMMAND -> request.setCommand(body).build();
-      case QUERY ->
-          request.setQuery(body).setConsistency(consistency).setMinIndex(minIndex).build();
-    };
+    return consistency == null
+        ? request.setCommand(body).build()
+        : request.setQuery(body).setConsistency(consistency).setMinIndex(minIndex).build();
   }
 
   /**
@@ -84,13 +77,16 @@ final class PendingRequest extends DeadlineWheel.Item {
    * reached the log, so its outcome is unknown. All other requests were not applied.
    */
   Reply withoutAnswer(ErrorCode error, String message) {
-    return refusal(
-        kind == Kind.COMMAND && id != 0 ? Outcome.OUTCOME_UNKNOWN : Outcome.OUTCOME_NOT_APPLIED,
-        error,
-        message);
+    return consistency == null && id != 0
+        ? refusal(Outcome.OUTCOME_UNKNOWN, error, message)
+        : notApplied(error, message);
   }
 
-  static Reply refusal(Outcome outcome, ErrorCode error, String message) {
+  static Reply notApplied(ErrorCode error, String message) {
+    return refusal(Outcome.OUTCOME_NOT_APPLIED, error, message);
+  }
+
+  private static Reply refusal(Outcome outcome, ErrorCode error, String message) {
     return Reply.newBuilder().setOutcome(outcome).setError(error).setMessage(message).build();
   }
 

@@ -39,8 +39,8 @@ public final class MetaFollower implements AutoCloseable {
   /** Without a leader, the first copy comes from any replica, after so long. */
   private static final CallOptions FIRST = new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
-  /** After so long another replica is asked for news, as this one may be cut off. */
-  private static final CallOptions NEWS = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
+  /** After so long another replica is polled, as this one may be cut off. */
+  private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
 
   /** A small query; its answer says how far a replica is. */
   private static final Query NOTHING =
@@ -155,7 +155,7 @@ public final class MetaFollower implements AutoCloseable {
             publish();
           }
           if (next > result.getRevision()) {
-            awaitNews();
+            awaitChange();
           } else {
             readHistory(0);
           }
@@ -176,14 +176,14 @@ public final class MetaFollower implements AutoCloseable {
     onCopy.accept(new MetaCopy(next - 1, entries));
   }
 
-  private void awaitNews() {
+  private void awaitChange() {
     ask(
         new MvccRequest.Read(group, NOTHING, Consistency.STALE, index + 1, false),
-        NEWS,
+        LONG_POLL,
         answer -> {
           index = Math.max(index, answer.index());
           if (answer.result().getRevision() < next) {
-            awaitNews();
+            awaitChange();
           } else {
             readHistory(0);
           }

@@ -4,11 +4,12 @@ import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import dev.flotilla.slot.Slots;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The consistent-hash ring (Karger et al., 1997): a circle of 2^64 positions on which groups own
@@ -35,27 +36,20 @@ public final class Ring {
 
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
-  /** Ascending as unsigned numbers. */
-  private final long[] positions;
-
-  /** The owner of the arc that ends at the position with the same index. */
-  private final int[] owners;
+  /** The group of each virtual node, by position. */
+  private final NavigableMap<Long, Integer> owners = new TreeMap<>(Long::compareUnsigned);
 
   public Ring(List<RingGroup> groups) {
     if (groups.isEmpty()) {
       throw new IllegalArgumentException("a ring needs at least one group");
     }
     requireDistinct(groups);
-    List<VirtualNode> nodes = new ArrayList<>();
     for (RingGroup group : groups) {
       int count = VIRTUAL_NODES_PER_WEIGHT * group.weight();
       for (int i = 0; i < count; i++) {
-        nodes.add(new VirtualNode(hash(group.name() + '#' + i), group.id()));
+        owners.merge(hash(group.name() + '#' + i), group.id(), Math::min);
       }
     }
-    nodes.sort(VirtualNode.CLOCKWISE);
-    positions = nodes.stream().mapToLong(VirtualNode::position).toArray();
-    owners = nodes.stream().mapToInt(VirtualNode::group).toArray();
   }
 
   private static void requireDistinct(List<RingGroup> groups) {
@@ -73,34 +67,15 @@ public final class Ring {
     if (slot < 0 || slot >= Slots.COUNT) {
       throw new IllegalArgumentException("no such slot: " + slot);
     }
-    return ownerAt(slotPosition(slot));
+    Map.Entry<Long, Integer> next = owners.ceilingEntry(slotPosition(slot));
+    return (next != null ? next : owners.firstEntry()).getValue();
   }
 
   static long slotPosition(int slot) {
     return hash(Integer.toString(slot));
   }
 
-  private int ownerAt(long position) {
-    int low = 0;
-    int high = positions.length;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (Long.compareUnsigned(positions[middle], position) < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return owners[low == positions.length ? 0 : low];
-  }
-
   private static long hash(String text) {
     return XXH3.hashBytesToLong(text.getBytes(StandardCharsets.UTF_8));
-  }
-
-  private record VirtualNode(long position, int group) {
-    static final Comparator<VirtualNode> CLOCKWISE =
-        ((Comparator<VirtualNode>) (a, b) -> Long.compareUnsigned(a.position, b.position))
-            .thenComparingInt(VirtualNode::group);
   }
 }

@@ -2,10 +2,9 @@ package dev.flotilla.client.routing;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
+import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,44 +13,42 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Circuit breaker of one group. It counts whole requests, not attempts, because a failover takes a
  * few attempts and is no reason to refuse requests. A failure is a request without an answer for
- * {@code breakerTimeout}. Redirects, refused slots and overload come from a live group and count as
+ * {@code TIMEOUT}. Redirects, refused slots and overload come from a live group and count as
  * neither success nor failure.
  *
- * <p>After {@code breakerOpen} an open breaker lets a few probes through, then one more per {@code
- * breakerOpen}; the first answer closes it. The first probes alone are not enough: they may wait
+ * <p>After {@code OPEN_TIME} an open breaker lets a few probes through, then one more per {@code
+ * OPEN_TIME}; the first answer closes it. The first probes alone are not enough: they may wait
  * until their deadline for a node that is gone, while the group has already recovered.
  */
 final class GroupBreaker {
+  /** Number of last requests that are evaluated. */
+  static final int WINDOW = 64;
+
+  static final Duration TIMEOUT = Duration.ofSeconds(1);
+  static final Duration OPEN_TIME = Duration.ofMillis(100);
+
   private static final int PROBES = 4;
   private static final int MIN_CALLS = 8;
 
   private final CircuitBreaker breaker;
   private final RouterEnvironment.Ticker ticker;
-  private final long timeoutNanos;
-  private final long openNanos;
-  private final int window;
 
   private final AtomicInteger successesInARow = new AtomicInteger();
 
   /** Time of the newest probe. */
   private final AtomicLong lastProbeNanos = new AtomicLong();
 
-  GroupBreaker(String group, RouterOptions options, RouterEnvironment.Ticker ticker) {
+  GroupBreaker(String group, RouterEnvironment.Ticker ticker) {
     this.ticker = ticker;
-    openNanos = options.breakerOpen().toNanos();
-    window = options.breakerWindow();
-    timeoutNanos = options.breakerTimeout().toNanos();
+    InstantSource time = () -> Instant.ofEpochSecond(0, ticker.nanoTime());
     CircuitBreakerConfig config =
         CircuitBreakerConfig.custom()
-            .slidingWindow(
-                options.breakerWindow(),
-                Math.min(MIN_CALLS, options.breakerWindow()),
-                CircuitBreakerConfig.SlidingWindowType.COUNT_BASED)
+            .slidingWindow(WINDOW, MIN_CALLS, CircuitBreakerConfig.SlidingWindowType.COUNT_BASED)
             .failureRateThreshold(50)
             .permittedNumberOfCallsInHalfOpenState(PROBES)
             .maxWaitDurationInHalfOpenState(Duration.ZERO)
-            .waitDurationInOpenState(options.breakerOpen())
-            .clock(new TickerClock(ticker))
+            .waitDurationInOpenState(OPEN_TIME)
+            .clock(time.withZone(ZoneOffset.UTC))
             .currentTimestampFunction(clock -> ticker.nanoTime(), TimeUnit.NANOSECONDS)
             .build();
     breaker = CircuitBreaker.of(group, config);
@@ -73,7 +70,7 @@ final class GroupBreaker {
   private boolean permitsOneMoreProbe() {
     long now = ticker.nanoTime();
     long last = lastProbeNanos.get();
-    if (now - last < openNanos || !lastProbeNanos.compareAndSet(last, now)) {
+    if (now - last < OPEN_TIME.toNanos() || !lastProbeNanos.compareAndSet(last, now)) {
       return false;
     }
     // In the half-open state a released permission can be acquired again.
@@ -82,7 +79,7 @@ final class GroupBreaker {
   }
 
   void succeeded(long durationNanos) {
-    if (successesInARow.get() >= window && breaker.getState() == CircuitBreaker.State.CLOSED) {
+    if (successesInARow.get() >= WINDOW && breaker.getState() == CircuitBreaker.State.CLOSED) {
       // The window holds only successes already, so another one would change nothing.
       breaker.releasePermission();
       return;
@@ -97,9 +94,9 @@ final class GroupBreaker {
     }
   }
 
-  /** The request got no answer. Counts as a failure only after {@code breakerTimeout}. */
+  /** The request got no answer. Counts as a failure only after {@code TIMEOUT}. */
   void failed(long durationNanos) {
-    if (durationNanos >= timeoutNanos) {
+    if (durationNanos >= TIMEOUT.toNanos()) {
       successesInARow.set(0);
       breaker.onError(durationNanos, TimeUnit.NANOSECONDS, new NoAnswer());
     } else {
@@ -122,30 +119,6 @@ final class GroupBreaker {
 
     private NoAnswer() {
       super("no answer", null, false, false);
-    }
-  }
-
-  /** Monotonic time as the clock that Resilience4j requires. */
-  private static final class TickerClock extends Clock {
-    private final RouterEnvironment.Ticker ticker;
-
-    TickerClock(RouterEnvironment.Ticker ticker) {
-      this.ticker = ticker;
-    }
-
-    @Override
-    public Instant instant() {
-      return Instant.ofEpochSecond(0, ticker.nanoTime());
-    }
-
-    @Override
-    public ZoneId getZone() {
-      return ZoneOffset.UTC;
-    }
-
-    @Override
-    public Clock withZone(ZoneId zone) {
-      return this;
     }
   }
 }

@@ -1,17 +1,15 @@
 package dev.flotilla.client.routing;
 
+import java.util.Locale;
+
 /** The state machine of a group. */
 public enum GroupKind {
   /** Keys spread over groups by slot. */
-  KV("kv"),
+  KV,
   /** One ordered keyspace with history, whole in this group. Owns no slots. */
-  MVCC("mvcc");
+  MVCC;
 
-  private final String text;
-
-  GroupKind(String text) {
-    this.text = text;
-  }
+  private final String text = name().toLowerCase(Locale.ROOT);
 
   /** As in configuration and answers. */
   public String text() {

@@ -2,9 +2,8 @@ package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.proto.client.v1.Reply;
-import java.util.function.Consumer;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,18 +21,20 @@ interface GroupRequest<A extends GroupAnswer> {
   /** Whether the answer may have more than {@link KvRequest.Get#INLINE_BYTES}. */
   boolean largeAnswer();
 
-  /** Whether any replica may answer, from the state that it has applied. */
-  boolean stale();
+  KvRequest.Consistency consistency();
+
+  /** The log index that a replica must have applied before it answers a stale query. */
+  default long minIndex() {
+    return 0;
+  }
 
   /**
    * @param identity required for commands
    */
   ByteString encode(@Nullable CallerIdentity identity);
 
-  void query(
-      NodeChannel channel, int group, ByteString body, int timeoutMillis, Consumer<Reply> onReply);
-
-  A decode(int group, Reply reply);
+  /** Reads a reply whose outcome is APPLIED. */
+  A decode(int group, Reply reply) throws IOException;
 
   A failed(KvAnswer.Failed failure);
 }

@@ -11,6 +11,8 @@ final class GroupRoute {
    */
   private static final int LARGE_ATTEMPTS = 200;
 
+  private static final int SESSION_WINDOW = 1 << 18;
+
   final int id;
   final String name;
   final GroupKind kind;
@@ -35,12 +37,12 @@ final class GroupRoute {
     name = group.name();
     kind = group.kind();
     members = new GroupMembership(group.members(), onMembersChanged);
-    session = new ClientSession(environment.random(), options.sessionWindow());
-    breaker = new GroupBreaker(name, options, environment.ticker());
+    session = new ClientSession(environment.random(), SESSION_WINDOW);
+    breaker = new GroupBreaker(name, environment.ticker());
     retries = new RetryPolicy(options, environment);
     largeRetries =
         new RetryPolicy(options.withRetries(LARGE_ATTEMPTS, options.retryReserve()), environment);
-    finder = new LeaderFinder(id, members, leaders, nodes, environment, options);
+    finder = new LeaderFinder(id, members, leaders, nodes, environment);
     maxInFlight = options.maxInFlightPerGroup();
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** What became of a request to a group with slots. */
@@ -108,21 +109,28 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param message one sentence
    */
   record Failed(int group, long term, FailureCode code, OutcomeCode outcome, String message)
-      implements KvAnswer, MvccAnswer {}
+      implements KvAnswer, MvccAnswer {
+    static Failed notApplied(int group, long term, FailureCode code, String message) {
+      return new Failed(group, term, code, OutcomeCode.NOT_APPLIED, message);
+    }
+
+    /** The answer is missing or unreadable. A command may have taken effect; a query has none. */
+    public static Failed unanswered(
+        int group, long term, FailureCode code, boolean command, String message) {
+      return new Failed(
+          group, term, code, command ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED, message);
+    }
+  }
 
   enum OutcomeCode {
     /** It took effect, or the read was answered. */
-    APPLIED("applied"),
+    APPLIED,
     /** It had no effect and never will. It is safe to send again. */
-    NOT_APPLIED("not_applied"),
+    NOT_APPLIED,
     /** It may have taken effect, or may still do so. */
-    UNKNOWN("unknown");
+    UNKNOWN;
 
-    private final String text;
-
-    OutcomeCode(String text) {
-      this.text = text;
-    }
+    private final String text = name().toLowerCase(Locale.ROOT);
 
     public boolean isUnknown() {
       return this == UNKNOWN;

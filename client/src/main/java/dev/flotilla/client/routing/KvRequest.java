@@ -1,6 +1,7 @@
 package dev.flotilla.client.routing;
 
 import dev.flotilla.range.KeyInterval;
+import java.util.Locale;
 
 /** One operation. Arrays are not copied and must not be changed afterwards. */
 public sealed interface KvRequest {
@@ -17,23 +18,22 @@ public sealed interface KvRequest {
   }
 
   enum Op {
-    PUT("put", true),
-    DELETE("delete", true),
-    ADD("add", true),
-    GET("get", false),
-    SCAN("scan", false),
-    TOUCH("touch", true),
-    PROBE("probe", true),
-    MVCC_COMMAND("mvcc_command", true),
-    MVCC_QUERY("mvcc_query", false),
-    /** Waits for news. */
-    MVCC_WATCH("mvcc_watch", false);
+    PUT(true),
+    DELETE(true),
+    ADD(true),
+    GET(false),
+    SCAN(false),
+    TOUCH(true),
+    PROBE(true),
+    MVCC_COMMAND(true),
+    MVCC_QUERY(false),
+    /** A long poll for changes. */
+    MVCC_WATCH(false);
 
-    private final String text;
+    private final String text = name().toLowerCase(Locale.ROOT);
     private final boolean command;
 
-    Op(String text, boolean command) {
-      this.text = text;
+    Op(boolean command) {
       this.command = command;
     }
 

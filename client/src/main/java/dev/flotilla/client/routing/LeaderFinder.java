@@ -9,9 +9,7 @@ import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,55 +28,51 @@ final class LeaderFinder {
           .build()
           .toByteString();
 
-  private static final int REPLY_TIMEOUTS = 10;
+  private static final long MIN_SPACING_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MAX_SPACING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long ROUND_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int REPLY_TIMEOUT_MILLIS = 1_000;
 
   private final int group;
   private final GroupMembership members;
   private final LeaderCache leaders;
   private final NodeConnections nodes;
   private final RouterEnvironment environment;
-  private final long spacingNanos;
-  private final long maxSpacingNanos;
-  private final long timeoutNanos;
 
   // Guarded by this.
   private @Nullable Round round;
   private long lastStartNanos;
-  private int fruitless;
+  private int failedRounds;
 
   LeaderFinder(
       int group,
       GroupMembership members,
       LeaderCache leaders,
       NodeConnections nodes,
-      RouterEnvironment environment,
-      RouterOptions options) {
+      RouterEnvironment environment) {
     this.group = group;
     this.members = members;
     this.leaders = leaders;
     this.nodes = nodes;
     this.environment = environment;
-    this.spacingNanos = options.probeSpacing().toNanos();
-    this.maxSpacingNanos = options.maxProbeSpacing().toNanos();
-    this.timeoutNanos = options.probeTimeout().toNanos();
-    this.lastStartNanos = environment.ticker().nanoTime() - maxSpacingNanos;
+    this.lastStartNanos = environment.ticker().nanoTime() - MAX_SPACING_NANOS;
   }
 
   /**
-   * Passes on the result of the current round, or of a new one if none runs: the leader that
-   * answered, or empty. Calls back within two spacings and a timeout, on any thread, possibly the
+   * Calls back when the current round ends, or a new one if none runs; a leader that answered is
+   * then in the cache. That happens within two spacings and a timeout, on any thread, possibly the
    * calling one.
    */
-  void find(Consumer<Optional<Leader>> onFound) {
+  void find(Runnable onEnd) {
     Round begun;
     long delayNanos;
     synchronized (this) {
       if (round != null) {
-        round.waiting.add(onFound);
+        round.waiting.add(onEnd);
         return;
       }
       begun = new Round();
-      begun.waiting.add(onFound);
+      begun.waiting.add(onEnd);
       round = begun;
       delayNanos = Math.max(0, lastStartNanos + pause() - environment.ticker().nanoTime());
     }
@@ -91,27 +85,25 @@ final class LeaderFinder {
 
   /** With jitter, so that balancers that lost the same leader do not query in step. */
   private long pause() {
-    long full = Math.min(maxSpacingNanos, spacingNanos << Math.min(fruitless, 8));
+    long full = Math.min(MAX_SPACING_NANOS, MIN_SPACING_NANOS << Math.min(failedRounds, 8));
     return full / 2 + environment.random().nextLong(full / 2 + 1);
   }
 
   private final class Round {
     // Guarded by the finder.
-    final List<Consumer<Optional<Leader>>> waiting = new ArrayList<>();
+    final List<Runnable> waiting = new ArrayList<>();
     private int unanswered;
 
     void start() {
       List<GroupView.Member> asked;
       synchronized (LeaderFinder.this) {
         lastStartNanos = environment.ticker().nanoTime();
-        asked = fruitless == 0 ? members.members() : members.everyone();
+        asked = failedRounds == 0 ? members.members() : members.everyone();
         unanswered = asked.size();
       }
-      environment.timer().after(timeoutNanos, () -> end(Optional.empty()));
+      environment.timer().after(ROUND_TIMEOUT_NANOS, () -> end(false));
       // Replies are accepted after the end of their round too: under load even the leader may
       // answer later than that, and would otherwise never be found.
-      long replyNanos = timeoutNanos * REPLY_TIMEOUTS;
-      int replyMillis = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(replyNanos));
       for (GroupView.Member member : asked) {
         nodes
             .to(member.node())
@@ -119,7 +111,8 @@ final class LeaderFinder {
                 group,
                 PROBE,
                 ReadConsistency.READ_CONSISTENCY_LINEARIZABLE,
-                replyMillis,
+                0,
+                REPLY_TIMEOUT_MILLIS,
                 reply -> onReply(member, reply));
       }
     }
@@ -131,7 +124,7 @@ final class LeaderFinder {
         members.admit(member.node(), member.address());
         leaders.learn(group, leader);
         if (leader.equals(leaders.get(group))) {
-          end(Optional.of(leader));
+          end(true);
           return;
         }
       } else {
@@ -144,20 +137,20 @@ final class LeaderFinder {
         last = --unanswered == 0;
       }
       if (last) {
-        end(Optional.empty());
+        end(false);
       }
     }
 
-    private void end(Optional<Leader> found) {
+    private void end(boolean found) {
       synchronized (LeaderFinder.this) {
         if (round != this) {
           return;
         }
         round = null;
-        fruitless = found.isPresent() ? 0 : fruitless + 1;
+        failedRounds = found ? 0 : failedRounds + 1;
       }
       // The list no longer changes: the finder has dropped this round.
-      waiting.forEach(consumer -> consumer.accept(found));
+      waiting.forEach(Runnable::run);
     }
   }
 }

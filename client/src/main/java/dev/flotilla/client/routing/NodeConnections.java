@@ -1,8 +1,6 @@
 package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import java.util.Map;
@@ -41,27 +39,15 @@ public interface NodeConnections extends AutoCloseable {
   interface NodeChannel {
     void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply);
 
+    /**
+     * @param minIndex for stale queries: the replica answers once it has applied this log index
+     */
     void query(
         int group,
         ByteString query,
         ReadConsistency consistency,
+        long minIndex,
         int timeoutMillis,
         Consumer<Reply> onReply);
-
-    /**
-     * A stale query, which the replica answers once it has applied the log up to {@code minIndex}.
-     */
-    default void queryAfter(
-        int group, ByteString query, long minIndex, int timeoutMillis, Consumer<Reply> onReply) {
-      onReply.accept(unsupported());
-    }
-
-    private static Reply unsupported() {
-      return Reply.newBuilder()
-          .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
-          .setError(ErrorCode.ERROR_CODE_UNAVAILABLE)
-          .setMessage("this channel has no such request")
-          .build();
-    }
   }
 }

@@ -13,11 +13,15 @@ import java.util.random.RandomGenerator;
  * allow a client with few requests to retry too.
  */
 final class RetryPolicy {
+  static final long NONE_LEFT = -1;
+
   private static final double EARNED_PER_SECOND = 10;
+  private static final double EARNED_PER_REQUEST = 0.2;
+  private static final long FIRST_BACKOFF_MILLIS = 2;
+  private static final long MAX_BACKOFF_MILLIS = 50;
 
   private final Retry retry;
   private final RouterEnvironment.Ticker ticker;
-  private final double earnedPerRequest;
   private final double maxTokens;
 
   // Guarded by this.
@@ -29,29 +33,26 @@ final class RetryPolicy {
         RetryConfig.<RetryReason>custom()
             .maxAttempts(options.maxAttempts())
             .retryOnResult(reason -> true)
-            .intervalFunction(backoff(options, environment.random()))
+            .intervalFunction(backoff(environment.random()))
             .build();
     retry = Retry.of("router", config);
     ticker = environment.ticker();
-    earnedPerRequest = options.retryShare();
     maxTokens = options.retryReserve();
     tokens = maxTokens;
     lastNanos = ticker.nanoTime();
   }
 
   /** Doubles from the first pause to the longest, with jitter between half and all of it. */
-  private static IntervalFunction backoff(RouterOptions options, RandomGenerator random) {
-    long firstMillis = options.firstBackoff().toMillis();
-    long maxMillis = options.maxBackoff().toMillis();
+  private static IntervalFunction backoff(RandomGenerator random) {
     return attempt -> {
-      long full = Math.min(maxMillis, firstMillis << Math.min(attempt - 1, 16));
+      long full = Math.min(MAX_BACKOFF_MILLIS, FIRST_BACKOFF_MILLIS << Math.min(attempt - 1, 16));
       return Math.max(1, full / 2 + random.nextLong(full / 2 + 1));
     };
   }
 
   /** Call for each new request. */
   synchronized void earn() {
-    tokens = Math.min(maxTokens, tokens + earnedPerRequest);
+    tokens = Math.min(maxTokens, tokens + EARNED_PER_REQUEST);
   }
 
   /** Takes a token for one retry; false = none left. */
@@ -66,22 +67,8 @@ final class RetryPolicy {
     return true;
   }
 
-  Attempts begin() {
-    return new Attempts(retry.asyncContext());
-  }
-
-  static final class Attempts {
-    static final long NONE_LEFT = -1;
-
-    private final Retry.AsyncContext<RetryReason> context;
-
-    private Attempts(Retry.AsyncContext<RetryReason> context) {
-      this.context = context;
-    }
-
-    /** Milliseconds to wait before the next attempt, or {@link #NONE_LEFT}. */
-    long nextDelayMillis(RetryReason reason) {
-      return context.onResult(reason);
-    }
+  /** Counts one request's attempts. Each gives the pause in milliseconds, or {@link #NONE_LEFT}. */
+  Retry.AsyncContext<RetryReason> begin() {
+    return retry.asyncContext();
   }
 }

@@ -5,10 +5,14 @@ import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.KvRequest.Op;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
+import io.github.resilience4j.retry.Retry;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +34,13 @@ import org.jspecify.annotations.Nullable;
  * never held during calls to other objects.
  */
 final class RouteCall<A extends GroupAnswer> {
-  /** How often a request that waits for news checks its leader: silence is no reason for doubt. */
+  /** A request without an answer for this long triggers a search for a newer leader. */
+  private static final Duration SUSPECT_AFTER = Duration.ofMillis(250);
+
+  /** Interval of further searches for this request. */
+  private static final Duration SUSPECT_EVERY = Duration.ofMillis(50);
+
+  /** Replaces both for a long poll, which is expected to wait. */
   private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
 
   private final Router router;
@@ -51,9 +61,9 @@ final class RouteCall<A extends GroupAnswer> {
   private boolean maybeApplied;
   private @Nullable Leader target;
   private long lastTerm = -1;
-  private @Nullable RetryReason trouble;
-  private String troubleDetail = "";
-  private RetryPolicy.@Nullable Attempts attempts;
+  private @Nullable RetryReason lastReason;
+  private String lastDetail = "";
+  private Retry.@Nullable AsyncContext<RetryReason> attempts;
   private RouterEnvironment.@Nullable Cancellable timer;
 
   /**
@@ -84,7 +94,7 @@ final class RouteCall<A extends GroupAnswer> {
    */
   CompletableFuture<A> start() {
     retries.earn();
-    armTimer(silent(router.options.suspectAfter()));
+    armTimer(checkDelayNanos(SUSPECT_AFTER));
     proceed(0, true);
     return answer;
   }
@@ -98,13 +108,13 @@ final class RouteCall<A extends GroupAnswer> {
         router.events.leaderCacheHit(group.id);
       }
       send(atStep, leader);
-    } else if (anyReplicaWillDo()) {
+    } else if (isStaleRead()) {
       send(atStep, new Leader(group.anyMember(), 0));
     } else {
       if (first) {
         router.events.leaderCacheMiss(group.id);
       }
-      group.finder.find(found -> {
+      group.finder.find(() -> {
         if (isAt(atStep)) {
           proceed(atStep, false);
         }
@@ -112,8 +122,8 @@ final class RouteCall<A extends GroupAnswer> {
     }
   }
 
-  private boolean anyReplicaWillDo() {
-    return request.stale();
+  private boolean isStaleRead() {
+    return request.consistency() == Consistency.STALE;
   }
 
   private synchronized boolean isAt(int someStep) {
@@ -157,8 +167,16 @@ final class RouteCall<A extends GroupAnswer> {
     if (request.command()) {
       channel.command(group.id, body, timeoutMillis, onReply);
     } else {
-      request.query(channel, group.id, body, timeoutMillis, onReply);
+      channel.query(group.id, body, consistency(), request.minIndex(), timeoutMillis, onReply);
     }
+  }
+
+  private ReadConsistency consistency() {
+    return switch (request.consistency()) {
+      case LINEARIZABLE -> ReadConsistency.READ_CONSISTENCY_LINEARIZABLE;
+      case LEASE -> ReadConsistency.READ_CONSISTENCY_LEASE;
+      case STALE -> ReadConsistency.READ_CONSISTENCY_STALE;
+    };
   }
 
   private void onReply(int sent, Leader from, Reply reply) {
@@ -170,10 +188,10 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   private void onApplied(int sent, Leader from, Reply reply) {
-    if (reply.getTerm() > from.term() && !anyReplicaWillDo()) {
+    if (reply.getTerm() > from.term() && !isStaleRead()) {
       router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
     }
-    A result = request.decode(group.id, reply);
+    A result = decode(reply);
     if (result instanceof KvAnswer.Failed failed && failed.code() == FailureCode.WRONG_SHARD) {
       router.events.redirected(group.id);
       retry(
@@ -185,6 +203,17 @@ final class RouteCall<A extends GroupAnswer> {
       fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
     } else {
       answer(result);
+    }
+  }
+
+  private A decode(Reply reply) {
+    try {
+      return request.decode(group.id, reply);
+    } catch (IOException e) {
+      String message = "the group's answer could not be read";
+      return request.failed(
+          KvAnswer.Failed.unanswered(
+              group.id, reply.getTerm(), FailureCode.INTERNAL, request.command(), message));
     }
   }
 
@@ -243,7 +272,7 @@ final class RouteCall<A extends GroupAnswer> {
    * @param unknown whether the failed attempt may still take effect
    */
   private void retry(int sent, boolean unknown, RetryReason reason, String detail) {
-    RetryPolicy.Attempts counted;
+    Retry.AsyncContext<RetryReason> counted;
     int now;
     long termTried;
     synchronized (this) {
@@ -255,16 +284,16 @@ final class RouteCall<A extends GroupAnswer> {
       inFlight = false;
       target = null;
       maybeApplied |= unknown && request.command();
-      trouble = reason;
-      troubleDetail = detail;
+      lastReason = reason;
+      lastDetail = detail;
       if (attempts == null) {
         attempts = retries.begin();
       }
       counted = attempts;
       termTried = lastTerm;
     }
-    long delayMillis = counted.nextDelayMillis(reason);
-    if (delayMillis == RetryPolicy.Attempts.NONE_LEFT) {
+    long delayMillis = counted.onResult(reason);
+    if (delayMillis == RetryPolicy.NONE_LEFT) {
       giveUp(now);
       return;
     }
@@ -272,31 +301,25 @@ final class RouteCall<A extends GroupAnswer> {
     Leader known = router.leaders.get(group.id);
     boolean newer = known != null && known.term() > termTried;
     // Without a known leader, the finder's spacing is the pause.
-    boolean finderWaits = known == null && !anyReplicaWillDo();
+    boolean finderWaits = known == null && !isStaleRead();
     if (newer || finderWaits) {
       proceed(now, false);
     } else {
-      router
-          .environment
-          .timer()
-          .after(TimeUnit.MILLISECONDS.toNanos(delayMillis), () -> proceed(now, false));
+      router.timer.after(TimeUnit.MILLISECONDS.toNanos(delayMillis), () -> proceed(now, false));
     }
   }
 
   // ---- timer ----
 
   /** The time without an answer until the leader is checked. */
-  private long silent(Duration usual) {
+  private long checkDelayNanos(Duration usual) {
     return (request.op() == Op.MVCC_WATCH ? CHECK_EVERY : usual).toNanos();
   }
 
   private void armTimer(long delayNanos) {
     long untilDeadline = deadlineNanos - router.now();
     RouterEnvironment.Cancellable armed =
-        router
-            .environment
-            .timer()
-            .after(Math.max(0, Math.min(delayNanos, untilDeadline)), this::onTimer);
+        router.timer.after(Math.max(0, Math.min(delayNanos, untilDeadline)), this::onTimer);
     synchronized (this) {
       if (!done) {
         timer = armed;
@@ -320,14 +343,13 @@ final class RouteCall<A extends GroupAnswer> {
       suspected = step;
       suspicious = inFlight && target != null && target.term() > 0;
     }
-    RouterOptions options = router.options;
     // Armed first, so that the deadline holds even if the search for a leader fails.
-    armTimer(silent(suspicious ? options.suspectEvery() : options.suspectAfter()));
+    armTimer(checkDelayNanos(suspicious ? SUSPECT_EVERY : SUSPECT_AFTER));
     if (suspicious) {
       // The leader may be frozen, or partitioned from its group but not from this client. The
       // attempt is abandoned only if there is a leader of a newer term: a slow disk is no reason to
       // send everything twice.
-      group.finder.find(found -> onSuspicionChecked(suspected));
+      group.finder.find(() -> onSuspicionChecked(suspected));
     }
   }
 
@@ -378,8 +400,8 @@ final class RouteCall<A extends GroupAnswer> {
       if (done || step != atStep) {
         return;
       }
-      last = trouble == null ? RetryReason.OVERLOADED : trouble;
-      detail = troubleDetail;
+      last = lastReason == null ? RetryReason.OVERLOADED : lastReason;
+      detail = lastDetail;
     }
     finish(last.code(), detail.isEmpty() ? last.message() : last.message() + ": " + detail);
   }
@@ -389,7 +411,7 @@ final class RouteCall<A extends GroupAnswer> {
     RetryReason last;
     synchronized (this) {
       waiting = inFlight;
-      last = trouble;
+      last = lastReason;
       maybeApplied |= inFlight && request.command();
     }
     if (waiting) {
@@ -418,9 +440,7 @@ final class RouteCall<A extends GroupAnswer> {
           case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;
           default -> false;
         };
-    // A large answer may take longer than its reader waits, and so may news. That says nothing
-    // about
-    // the group.
+    // A large answer or a long poll may outlast its deadline in a healthy group.
     if (silent && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
       group.breaker.failed(took);
     } else {

@@ -4,7 +4,6 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Tick;
@@ -26,9 +25,9 @@ public final class Router implements KvService, MvccService {
   private final Map<Integer, GroupRoute> routeById = new HashMap<>();
   final LeaderCache leaders;
   final NodeConnections nodes;
-  final RouterEnvironment environment;
-  final RouterOptions options;
+  final RouterEnvironment.Timer timer;
   final RouterEvents events;
+  private final RouterEnvironment.Ticker ticker;
   private final long defaultTimeoutNanos;
 
   /**
@@ -44,8 +43,8 @@ public final class Router implements KvService, MvccService {
       RouterEvents events) {
     this.slots = slots;
     this.nodes = nodes;
-    this.environment = environment;
-    this.options = options;
+    this.timer = environment.timer();
+    this.ticker = environment.ticker();
     this.events = events;
     this.leaders = new LeaderCache(Math.max(16, groups.size() * 2));
     this.defaultTimeoutNanos = options.defaultTimeout().toNanos();
@@ -53,13 +52,13 @@ public final class Router implements KvService, MvccService {
     for (GroupView group :
         groups.stream().sorted(Comparator.comparingInt(GroupView::id)).toList()) {
       GroupRoute route =
-          new GroupRoute(group, leaders, nodes, environment, options, this::wantMembers);
+          new GroupRoute(group, leaders, nodes, environment, options, this::updateAddresses);
       made.add(route);
       routeById.put(group.id(), route);
     }
     this.routes = List.copyOf(made);
     requireKnownGroups(slots);
-    wantMembers();
+    updateAddresses();
   }
 
   private void requireKnownGroups(SlotTable table) {
@@ -75,7 +74,7 @@ public final class Router implements KvService, MvccService {
    * Connects to the nodes of all groups. A configured address wins over one that any group reports,
    * then the first group's.
    */
-  private synchronized void wantMembers() {
+  private synchronized void updateAddresses() {
     Map<Integer, String> addresses = new TreeMap<>();
     for (GroupRoute route : routes) {
       route.members.configured().forEach(member -> putIfAbsent(addresses, member));
@@ -171,8 +170,7 @@ public final class Router implements KvService, MvccService {
 
   private <A extends GroupAnswer> CompletableFuture<A> refused(
       GroupRequest<A> request, int group, FailureCode code, String message) {
-    KvAnswer.Failed answer =
-        new KvAnswer.Failed(group, leaders.term(group), code, OutcomeCode.NOT_APPLIED, message);
+    KvAnswer.Failed answer = KvAnswer.Failed.notApplied(group, leaders.term(group), code, message);
     events.refused(request.op(), answer);
     return CompletableFuture.completedFuture(request.failed(answer));
   }
@@ -202,7 +200,7 @@ public final class Router implements KvService, MvccService {
 
   /** Begins to look for all leaders. Does not wait. */
   public void warmUp() {
-    routes.forEach(route -> route.finder.find(found -> {}));
+    routes.forEach(route -> route.finder.find(() -> {}));
   }
 
   @Override
@@ -225,7 +223,7 @@ public final class Router implements KvService, MvccService {
     return routes.stream().map(route -> route.breaker.breaker()).toList();
   }
 
-  /** Requests under way, without those to the control plane, which always wait for news. */
+  /** Requests under way, without those to the control plane, which are long polls. */
   public int inFlight() {
     return routes.stream()
         .filter(route -> !GroupView.isMeta(route.name, route.kind))
@@ -239,6 +237,6 @@ public final class Router implements KvService, MvccService {
   }
 
   long now() {
-    return environment.ticker().nanoTime();
+    return ticker.nanoTime();
   }
 }

@@ -1,14 +1,35 @@
 package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.KvAnswer.Failed;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.NodeConnections.NodeChannel;
+import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.proto.client.v1.Reply;
-import java.util.function.Consumer;
+import dev.flotilla.proto.kv.v1.Add;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.KeyInfo;
+import dev.flotilla.proto.kv.v1.List;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.kv.v1.Touch;
+import java.io.IOException;
+import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** A request to a group with slots. */
+/** A request to a group with slots, and its conversion to and from the state machine's bytes. */
 record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public KvRequest.Op op() {
@@ -21,28 +42,243 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   @Override
-  public boolean stale() {
-    return request instanceof KvRequest.Get get && get.consistency() == Consistency.STALE;
+  public Consistency consistency() {
+    return request instanceof KvRequest.Get get ? get.consistency() : Consistency.LINEARIZABLE;
   }
 
   @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
-    return KvCodec.encode(request, identity);
+    return switch (request) {
+      case KvRequest.Put put -> {
+        Put.Builder message =
+            Put.newBuilder()
+                .setKey(wrap(put.key()))
+                .setValue(wrap(put.value()))
+                .setTtlMillis(put.ttlMillis())
+                .setRestoredRevision(put.restoredRevision());
+        if (!(put.precondition() instanceof Precondition.None)) {
+          message.setCondition(condition(put.precondition()));
+        }
+        yield commandOf(identity).setPut(message).build().toByteString();
+      }
+      case KvRequest.Delete delete ->
+          commandOf(identity)
+              .setDelete(
+                  Delete.newBuilder()
+                      .setKey(wrap(delete.key()))
+                      .setCondition(condition(delete.precondition()))
+                      .setReturnValue(delete.returnValue()))
+              .build()
+              .toByteString();
+      case KvRequest.Add add ->
+          commandOf(identity)
+              .setAdd(
+                  Add.newBuilder()
+                      .setKey(wrap(add.key()))
+                      .setDelta(add.delta())
+                      .setMin(add.min())
+                      .setMax(add.max())
+                      .setTtlMillis(add.ttlMillis()))
+              .build()
+              .toByteString();
+      case KvRequest.Touch touch ->
+          commandOf(identity)
+              .setTouch(
+                  Touch.newBuilder()
+                      .setKey(wrap(touch.key()))
+                      .setCondition(condition(touch.precondition()))
+                      .setTtlMillis(touch.ttlMillis())
+                      .setReturnValue(touch.returnValue()))
+              .build()
+              .toByteString();
+      case KvRequest.Probe _ ->
+          commandOf(identity).setTick(Tick.getDefaultInstance()).build().toByteString();
+      case KvRequest.Get get ->
+          Query.newBuilder()
+              .setGet(
+                  Get.newBuilder().setKey(wrap(get.key())).setMaxValueBytes(get.maxValueBytes()))
+              .build()
+              .toByteString();
+      case KvRequest.Scan scan ->
+          Query.newBuilder()
+              .setList(
+                  List.newBuilder()
+                      .setFrom(scan.range().start())
+                      .setTo(scan.range().end() == null ? ByteString.EMPTY : scan.range().end())
+                      .setLimit(scan.limit())
+                      .setMaxBytes(scan.maxBytes())
+                      .setMaxValueBytes(scan.maxValueBytes()))
+              .build()
+              .toByteString();
+    };
+  }
+
+  private static Command.Builder commandOf(@Nullable CallerIdentity identity) {
+    if (identity == null) {
+      throw new IllegalArgumentException("a command without an identity could not be retried");
+    }
+    return Command.newBuilder()
+        .setClientIdHigh(identity.clientHigh())
+        .setClientIdLow(identity.clientLow())
+        .setSeq(identity.seq())
+        .setAckedBelow(identity.ackedBelow());
+  }
+
+  private static ByteString wrap(byte[] bytes) {
+    return UnsafeByteOperations.unsafeWrap(bytes);
+  }
+
+  private static Condition condition(Precondition precondition) {
+    return switch (precondition) {
+      case Precondition.None none -> Condition.getDefaultInstance();
+      case Precondition.RevisionIs is ->
+          Condition.newBuilder().setRevisionIs(is.revision()).build();
+      case Precondition.Absent absent -> Condition.newBuilder().setAbsent(true).build();
+      case Precondition.Present present -> Condition.newBuilder().setPresent(true).build();
+    };
+  }
+
+  /**
+   * {@link FailureCode#WRONG_SHARD} means that the group does not own the slot: the request had no
+   * effect and may be sent again.
+   */
+  @Override
+  public KvAnswer decode(int group, Reply reply) throws IOException {
+    long term = reply.getTerm();
+    ByteString bytes = reply.getResult();
+    if (command()) {
+      return decodeCommand(group, term, CommandResult.parseFrom(bytes));
+    }
+    KvAnswer.Found found = request instanceof KvRequest.Get ? found(group, term, bytes) : null;
+    return found == null ? decodeQuery(group, term, QueryResult.parseFrom(bytes)) : found;
+  }
+
+  /**
+   * Parses the answer to a successful read field by field, which saves a message, its builder and a
+   * copy of the value. Null when the status is not OK.
+   */
+  private static KvAnswer.@Nullable Found found(int group, long term, ByteString bytes)
+      throws IOException {
+    CodedInputStream in = bytes.newCodedInput();
+    in.enableAliasing(true);
+    int status = 0;
+    ByteString value = ByteString.EMPTY;
+    int leftOutBytes = 0;
+    long revision = 0;
+    long expiresAtMillis = 0;
+    long clockMillis = 0;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      switch (WireFormat.getTagFieldNumber(tag)) {
+        case QueryResult.STATUS_FIELD_NUMBER -> status = in.readEnum();
+        case QueryResult.VALUE_FIELD_NUMBER -> value = in.readBytes();
+        case QueryResult.VALUE_BYTES_FIELD_NUMBER -> leftOutBytes = in.readUInt32();
+        case QueryResult.REVISION_FIELD_NUMBER -> revision = in.readUInt64();
+        case QueryResult.EXPIRES_AT_MILLIS_FIELD_NUMBER -> expiresAtMillis = in.readUInt64();
+        case QueryResult.CLOCK_MILLIS_FIELD_NUMBER -> clockMillis = in.readUInt64();
+        default -> in.skipField(tag);
+      }
+    }
+    return status == Status.STATUS_OK_VALUE
+        ? new KvAnswer.Found(
+            group,
+            term,
+            revision,
+            value,
+            Math.max(value.size(), leftOutBytes),
+            expiresAtMillis,
+            clockMillis)
+        : null;
+  }
+
+  private KvAnswer decodeCommand(int group, long term, CommandResult result) {
+    return switch (result.getStatus()) {
+      case STATUS_OK ->
+          result.hasValue()
+              ? new KvAnswer.Returned(group, term, result.getRevision(), result.getValue())
+              : request instanceof KvRequest.Add
+                  ? new KvAnswer.Added(
+                      group, term, result.getRevision(), result.getExisted(), result.getNumber())
+                  : new KvAnswer.Written(group, term, result.getRevision(), result.getExisted());
+      case STATUS_CONDITION_FAILED ->
+          new KvAnswer.ConditionFailed(group, term, result.getRevision());
+      case STATUS_OUT_OF_BOUNDS ->
+          new KvAnswer.OutOfBounds(group, term, result.getRevision(), result.getNumber());
+      case STATUS_NOT_A_NUMBER ->
+          Failed.notApplied(
+              group,
+              term,
+              FailureCode.NOT_A_NUMBER,
+              "the key's value is no whole number of 64 bits in decimal");
+      case STATUS_VALUE_TOO_LARGE ->
+          Failed.notApplied(
+              group,
+              term,
+              FailureCode.TOO_LARGE,
+              "the value has "
+                  + result.getNumber()
+                  + " bytes, more than a write returns; read it first");
+      case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
+      case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
+      case STATUS_INVALID -> invalid(group, term, result.getMessage());
+      default -> unknownStatus(group, term);
+    };
+  }
+
+  private KvAnswer decodeQuery(int group, long term, QueryResult result) {
+    return switch (result.getStatus()) {
+      case STATUS_OK ->
+          // A scan: found() has already read the answer to a successful get.
+          keys(group, term, result);
+      case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
+      case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
+      case STATUS_INVALID -> invalid(group, term, result.getMessage());
+      default -> unknownStatus(group, term);
+    };
+  }
+
+  private static KvAnswer keys(int group, long term, QueryResult result) {
+    java.util.List<KvAnswer.Key> keys = new ArrayList<>(result.getKeysCount());
+    for (KeyInfo key : result.getKeysList()) {
+      keys.add(
+          new KvAnswer.Key(
+              key.getKey(),
+              key.getRevision(),
+              key.getSizeBytes(),
+              key.getExpiresAtMillis(),
+              key.hasValue() ? key.getValue() : null));
+    }
+    return new KvAnswer.Keys(
+        group, term, keys, result.getNextKey().isEmpty() ? null : result.getNextKey());
+  }
+
+  static Failed sessionExpired(int group, long term) {
+    return new Failed(
+        group,
+        term,
+        FailureCode.SESSION_EXPIRED,
+        OutcomeCode.UNKNOWN,
+        "the group no longer knows whether this client's command with this number took effect");
+  }
+
+  private static KvAnswer wrongShard(int group, long term, long epoch) {
+    return Failed.notApplied(group, term, FailureCode.WRONG_SHARD, "it knows epoch " + epoch);
+  }
+
+  private static KvAnswer invalid(int group, long term, String message) {
+    return Failed.notApplied(
+        group,
+        term,
+        FailureCode.BAD_REQUEST,
+        message.isEmpty() ? "the group refused the request as invalid" : message);
+  }
+
+  private KvAnswer unknownStatus(int group, long term) {
+    return Failed.unanswered(
+        group, term, FailureCode.INTERNAL, command(), "the group's answer is of no known kind");
   }
 
   @Override
-  public void query(
-      NodeChannel channel, int group, ByteString body, int timeoutMillis, Consumer<Reply> onReply) {
-    channel.query(group, body, KvCodec.consistency(request), timeoutMillis, onReply);
-  }
-
-  @Override
-  public KvAnswer decode(int group, Reply reply) {
-    return KvCodec.decode(request, group, reply);
-  }
-
-  @Override
-  public KvAnswer failed(KvAnswer.Failed failure) {
+  public KvAnswer failed(Failed failure) {
     return failure;
   }
 }

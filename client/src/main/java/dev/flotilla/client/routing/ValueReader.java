@@ -2,7 +2,6 @@ package dev.flotilla.client.routing;
 
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.Found;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -103,7 +102,7 @@ public final class ValueReader {
     private static CompletableFuture<KvAnswer> failed(
         Found seen, FailureCode code, String message) {
       return CompletableFuture.completedFuture(
-          new KvAnswer.Failed(seen.group(), seen.term(), code, OutcomeCode.NOT_APPLIED, message));
+          KvAnswer.Failed.notApplied(seen.group(), seen.term(), code, message));
     }
   }
 }

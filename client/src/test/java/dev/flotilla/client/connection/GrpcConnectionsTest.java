@@ -97,6 +97,7 @@ final class GrpcConnectionsTest {
             1,
             ByteString.EMPTY,
             ReadConsistency.READ_CONSISTENCY_LINEARIZABLE,
+            0,
             20_000,
             reply::complete);
         assertThat(reply.get(20, TimeUnit.SECONDS).getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);

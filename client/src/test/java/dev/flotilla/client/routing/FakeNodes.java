@@ -124,18 +124,17 @@ final class FakeNodes implements NodeConnections {
           int group,
           ByteString query,
           ReadConsistency consistency,
+          long minIndex,
           int timeoutMillis,
           Consumer<Reply> onReply) {
+        if (minIndex > 0) {
+          // Nothing ever happens after that index.
+          Reply late = refused(ErrorCode.ERROR_CODE_TIMEOUT, null);
+          time.after(timeoutMillis * 1_000_000L, () -> onReply.accept(late));
+          return;
+        }
         boolean stale = consistency == ReadConsistency.READ_CONSISTENCY_STALE;
         send(node, group, query, stale ? Kind.STALE_READ : Kind.READ, timeoutMillis, onReply);
-      }
-
-      /** Nothing ever happens after that index. */
-      @Override
-      public void queryAfter(
-          int group, ByteString query, long minIndex, int timeoutMillis, Consumer<Reply> onReply) {
-        Reply late = refused(ErrorCode.ERROR_CODE_TIMEOUT, null);
-        time.after(timeoutMillis * 1_000_000L, () -> onReply.accept(late));
       }
     };
   }

@@ -10,14 +10,13 @@ final class GroupBreakerTest {
   private static final long LONG_WAIT = Duration.ofSeconds(5).toNanos();
   private static final long MOMENT = Duration.ofMillis(1).toNanos();
 
-  private final RouterOptions options = RouterOptions.defaults();
   private long nowNanos = 1;
   private GroupBreaker breaker;
 
   @BeforeEach
   void openIt() {
-    breaker = new GroupBreaker("g1", options, () -> nowNanos);
-    for (int i = 0; i < options.breakerWindow(); i++) {
+    breaker = new GroupBreaker("g1", () -> nowNanos);
+    for (int i = 0; i < GroupBreaker.WINDOW; i++) {
       if (breaker.permits()) {
         breaker.failed(LONG_WAIT);
       }
@@ -27,22 +26,22 @@ final class GroupBreakerTest {
   @Test
   void anOpenBreakerRefusesUntilItsTimeIsOver() {
     assertThat(breaker.permits()).isFalse();
-    pass(options.breakerOpen());
+    pass(GroupBreaker.OPEN_TIME);
     assertThat(breaker.permits()).isTrue();
   }
 
   @Test
   void aHandfulOfProbesAreLetThroughAndNoMore() {
-    pass(options.breakerOpen());
+    pass(GroupBreaker.OPEN_TIME);
     assertThat(permitted(100)).isEqualTo(4);
   }
 
   /** Simulator: requests to a group that had healed were refused until four lost probes expired. */
   @Test
   void probesThatHangDoNotKeepTheBreakerFromFindingTheGroupWell() {
-    pass(options.breakerOpen());
+    pass(GroupBreaker.OPEN_TIME);
     permitted(100);
-    pass(options.breakerOpen());
+    pass(GroupBreaker.OPEN_TIME);
     assertThat(permitted(100)).as("one more each time").isEqualTo(1);
     breaker.succeeded(MOMENT);
     assertThat(permitted(100)).isEqualTo(100);
@@ -50,10 +49,10 @@ final class GroupBreakerTest {
 
   @Test
   void aFailoverIsNoReasonToRefuse() {
-    GroupBreaker closed = new GroupBreaker("g1", options, () -> nowNanos);
-    for (int i = 0; i < options.breakerWindow(); i++) {
+    GroupBreaker closed = new GroupBreaker("g1", () -> nowNanos);
+    for (int i = 0; i < GroupBreaker.WINDOW; i++) {
       assertThat(closed.permits()).isTrue();
-      closed.failed(options.breakerTimeout().toNanos() - 1);
+      closed.failed(GroupBreaker.TIMEOUT.toNanos() - 1);
     }
     assertThat(closed.permits()).isTrue();
   }

@@ -57,6 +57,7 @@ final class BalancerLink implements NodeChannel {
       int group,
       ByteString query,
       ReadConsistency consistency,
+      long minIndex,
       int timeoutMillis,
       Consumer<Reply> onReply) {
     send(
@@ -64,6 +65,7 @@ final class BalancerLink implements NodeChannel {
             .setGroup(group)
             .setQuery(query)
             .setConsistency(consistency)
+            .setMinIndex(minIndex)
             .setTimeoutMillis(timeoutMillis),
         false,
         onReply);

@@ -7,21 +7,22 @@ import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
+import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-class KvCodecTest {
-  private static KvAnswer.Found found(QueryResult.Builder result) {
+class SlotRequestTest {
+  private static KvAnswer.Found found(QueryResult.Builder result) throws IOException {
     return (KvAnswer.Found)
-        KvCodec.decode(
-            new KvRequest.Get(new byte[] {'k'}, 100, Consistency.LINEARIZABLE),
-            1,
-            Reply.newBuilder()
-                .setResult(result.setStatus(Status.STATUS_OK).build().toByteString())
-                .build());
+        new SlotRequest(new KvRequest.Get(new byte[] {'k'}, 100, Consistency.LINEARIZABLE))
+            .decode(
+                1,
+                Reply.newBuilder()
+                    .setResult(result.setStatus(Status.STATUS_OK).build().toByteString())
+                    .build());
   }
 
   @Test
-  void theAnswerToAReadSaysWhetherItHoldsTheValue() {
+  void theAnswerToAReadSaysWhetherItHoldsTheValue() throws IOException {
     KvAnswer.Found whole =
         found(QueryResult.newBuilder().setValue(ByteString.copyFromUtf8("value")));
     assertThat(whole.complete()).isTrue();
