@@ -2,9 +2,7 @@ package dev.flotilla.kv.engine;
 
 import dev.flotilla.raft.env.FileTree;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -29,6 +27,7 @@ final class EngineFolders {
   private static final Logger LOG = LoggerFactory.getLogger(EngineFolders.class);
   private static final String ACTIVE = "ACTIVE";
   private static final String NEXT_ACTIVE = "ACTIVE.next";
+  private static final String RESTORED_ACTIVE = "ACTIVE.restored";
   private static final String GENERATION = "db-";
 
   private final Path home;
@@ -71,13 +70,15 @@ final class EngineFolders {
       return null;
     }
     LOG.warn("event=active-file-lost store={} using={}", home, only.getFileName());
-    activate(only);
+    // Not through ACTIVE.next: a crash before the rename would look like an interrupted first
+    // start.
+    activate(only, RESTORED_ACTIVE);
     return only;
   }
 
   /** The path of the first generation, to be activated when it is complete. */
   Path first() throws IOException {
-    writeNextActive(firstGeneration());
+    writeName(firstGeneration(), NEXT_ACTIVE);
     fsyncDirectory(home);
     return firstGeneration();
   }
@@ -97,26 +98,18 @@ final class EngineFolders {
 
   /** Activates a generation, whose content must already be durable. */
   void activate(Path generation) throws IOException {
+    activate(generation, NEXT_ACTIVE);
+  }
+
+  private void activate(Path generation, String temporary) throws IOException {
     fsyncDirectory(home);
-    writeNextActive(generation);
-    Files.move(home.resolve(NEXT_ACTIVE), home.resolve(ACTIVE), StandardCopyOption.ATOMIC_MOVE);
+    writeName(generation, temporary);
+    Files.move(home.resolve(temporary), home.resolve(ACTIVE), StandardCopyOption.ATOMIC_MOVE);
     fsyncDirectory(home);
   }
 
-  private void writeNextActive(Path generation) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(
-            home.resolve(NEXT_ACTIVE),
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      ByteBuffer name =
-          ByteBuffer.wrap((generation.getFileName() + "\n").getBytes(StandardCharsets.UTF_8));
-      while (name.hasRemaining()) {
-        channel.write(name);
-      }
-      channel.force(true);
-    }
+  private void writeName(Path generation, String file) throws IOException {
+    fsync(Files.writeString(home.resolve(file), generation.getFileName() + "\n"));
   }
 
   /**
@@ -125,8 +118,10 @@ final class EngineFolders {
    * @param keep null when no generation was ever activated
    */
   void clean(@Nullable Path keep) throws IOException {
+    // Without ACTIVE.next, a half-deleted first generation would count as data after a crash.
+    Path marker = home.resolve(keep == null ? NEXT_ACTIVE : ACTIVE);
     for (Path path : list(home)) {
-      if (!path.equals(keep) && !path.equals(home.resolve(ACTIVE))) {
+      if (!path.equals(keep) && !path.equals(marker)) {
         FileTree.delete(path);
       }
     }

@@ -7,7 +7,11 @@ import dev.flotilla.raft.env.FileTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -159,6 +163,29 @@ class RocksDbEngineTest extends KvEngineContract {
       assertThat(engine.get(bytes("new"))).isNotNull();
       assertThat(names(home)).containsExactly("ACTIVE", "db-2");
     }
+  }
+
+  /** If a crash left ACTIVE.next beside db-1, the next start would delete the data. */
+  @Test
+  void restoringActiveNeverLooksLikeAFirstStart() throws Exception {
+    Path home = Files.createDirectories(root.resolve("another/db-1")).getParent();
+    try (WatchService watcher = home.getFileSystem().newWatchService()) {
+      home.register(watcher, StandardWatchEventKinds.ENTRY_CREATE);
+      assertThat(new EngineFolders(home).active()).isEqualTo(home.resolve("db-1"));
+      WatchKey created = watcher.poll(30, TimeUnit.SECONDS);
+      assertThat(created.pollEvents())
+          .isNotEmpty()
+          .noneMatch(event -> event.context().toString().equals("ACTIVE.next"));
+    }
+  }
+
+  @Test
+  void aFirstStartStaysMarkedWhileItsLeftoversAreDeleted() throws Exception {
+    Path home = root.resolve("another");
+    EngineFolders folders = new EngineFolders(home);
+    Files.createDirectory(folders.first());
+    folders.clean(folders.active());
+    assertThat(names(home)).containsExactly("ACTIVE.next");
   }
 
   @Test
