@@ -1,5 +1,7 @@
 package dev.flotilla.bench.compare;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.flotilla.bench.compare.client.Trial;
 import dev.flotilla.bench.compare.server.Site;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -33,8 +36,6 @@ import picocli.CommandLine.Spec;
     sortOptions = false)
 public final class CompareMain implements Callable<Integer> {
 
-  private static final int DONE = 0;
-  private static final int FAILED = 1;
   private static final List<Integer> OUTSTANDING = List.of(64, 256, 1);
   private static final int KEYS = 100_000;
   private static final int VALUE_BYTES = 128;
@@ -91,7 +92,7 @@ public final class CompareMain implements Callable<Integer> {
     CommandLine command = new CommandLine(new CompareMain());
     command.setExecutionExceptionHandler((e, line, _) -> {
       line.getErr().println("error: " + e.getMessage());
-      return FAILED;
+      return ExitCode.SOFTWARE;
     });
     System.exit(command.execute(arguments));
   }
@@ -113,11 +114,11 @@ public final class CompareMain implements Callable<Integer> {
       Map<String, String> versions = versions(site, log);
       if (versions.isEmpty()) {
         log.println("error: nothing to measure");
-        return FAILED;
+        return ExitCode.SOFTWARE;
       }
       Results.begin(results, head(versions));
       List<SystemUnderTest> present =
-          Systems.all().stream().filter(system -> versions.containsKey(system.name())).toList();
+          Systems.ALL.stream().filter(system -> versions.containsKey(system.name())).toList();
       try (Suite suite = new Suite(site, work, settings(), OUTSTANDING, log)) {
         Thread end = Thread.ofPlatform().unstarted(suite::close);
         Runtime.getRuntime().addShutdownHook(end);
@@ -125,23 +126,23 @@ public final class CompareMain implements Callable<Integer> {
         Runtime.getRuntime().removeShutdownHook(end);
       }
     }
-    new BenchmarkPage(Results.read(results), Systems.all()).write(folder);
+    new BenchmarkPage(Results.read(results), Systems.ALL).write(folder);
     log.println("Written: " + folder.resolve("benchmarks.md"));
     if (lost > 0) {
       log.println("error: " + lost + " trials without a result; see above");
     }
-    return lost == 0 ? DONE : FAILED;
+    return lost == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
   }
 
   /** Of the systems that are wanted and can be measured here, by their names. */
   private Map<String, String> versions(Site site, PrintWriter log) throws InterruptedException {
-    List<String> names = Systems.all().stream().map(SystemUnderTest::name).toList();
+    List<String> names = Systems.ALL.stream().map(SystemUnderTest::name).toList();
     if (!names.containsAll(only)) {
       throw new ParameterException(
           spec.commandLine(), "--only knows " + String.join(", ", names) + ", not " + only);
     }
     Map<String, String> versions = new LinkedHashMap<>();
-    for (SystemUnderTest system : Systems.all()) {
+    for (SystemUnderTest system : Systems.ALL) {
       if (only.isEmpty() || only.contains(system.name())) {
         try {
           versions.put(system.name(), system.starter().version(site));
@@ -171,13 +172,13 @@ public final class CompareMain implements Callable<Integer> {
 
   private Trial.Settings settings() {
     return new Trial.Settings(
-        or(rounds, quick ? 1 : 3),
+        requireNonNullElse(rounds, quick ? 1 : 3),
         KEYS,
         VALUE_BYTES,
         quick ? 6 : 120,
         quick ? 3 : 30,
-        or(warmup, quick ? 1.0 : 3.0),
-        or(seconds, quick ? 2.0 : 10.0),
+        requireNonNullElse(warmup, quick ? 1.0 : 3.0),
+        requireNonNullElse(seconds, quick ? 2.0 : 10.0),
         SERVER_HEAP);
   }
 
@@ -199,9 +200,5 @@ public final class CompareMain implements Callable<Integer> {
         .map(line -> line.substring(line.indexOf(':') + 1).strip())
         .findFirst()
         .orElse("unknown");
-  }
-
-  private static <T> T or(@Nullable T given, T otherwise) {
-    return given == null ? otherwise : given;
   }
 }

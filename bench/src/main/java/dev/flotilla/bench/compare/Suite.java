@@ -7,7 +7,6 @@ import dev.flotilla.bench.compare.server.Site;
 import dev.flotilla.bench.compare.server.Starter;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -124,9 +123,7 @@ final class Suite implements AutoCloseable {
 
   private List<Measured> readResults(Process client) throws IOException, InterruptedException {
     List<Measured> all = new ArrayList<>();
-    try (BufferedReader lines =
-        new BufferedReader(
-            new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8))) {
+    try (BufferedReader lines = client.inputReader(StandardCharsets.UTF_8)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         // Libraries print to the same stream.
         if (line.startsWith("{")) {

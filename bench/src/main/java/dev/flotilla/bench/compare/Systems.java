@@ -17,7 +17,7 @@ final class Systems {
           new Shape(FlotillaDrivers.STREAM_SEPARATE, "native stream, a client each"),
           new Shape(FlotillaDrivers.FORM, "form HTTP through the balancer"));
 
-  private static final List<SystemUnderTest> ALL =
+  static final List<SystemUnderTest> ALL =
       List.of(
           new SystemUnderTest(
               "flotilla",
@@ -92,9 +92,4 @@ final class Systems {
               List.of(new Shape(RedisDrivers.RESP, "RESP, a connection each"))));
 
   private Systems() {}
-
-  /** Everybody, Flotilla first. */
-  static List<SystemUnderTest> all() {
-    return ALL;
-  }
 }

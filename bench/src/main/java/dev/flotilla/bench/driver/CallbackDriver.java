@@ -29,6 +29,7 @@ public final class CallbackDriver implements Driver {
 
   private final Client client;
   private final ConcurrentLinkedQueue<Answered> answered = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Runnable> scanEnds = new ConcurrentLinkedQueue<>();
   private final boolean[] outstanding;
   private volatile @Nullable Thread waiting;
 
@@ -50,7 +51,7 @@ public final class CallbackDriver implements Driver {
     outstanding[connection] = true;
     client.call(
         connection,
-        operation,
+        operation instanceof LoadOperation.Scan scan ? endingInPoll(scan) : operation,
         answer -> {
           answered.add(new Answered(connection, operation, answer));
           Thread thread = waiting;
@@ -59,6 +60,15 @@ public final class CallbackDriver implements Driver {
             LockSupport.unpark(thread);
           }
         });
+  }
+
+  /** A scan's callback changes its source, which only the polling thread may use. */
+  private LoadOperation endingInPoll(LoadOperation.Scan scan) {
+    return new LoadOperation.Scan(
+        scan.key(),
+        scan.limit(),
+        scan.cursor(),
+        cursor -> scanEnds.add(() -> scan.onEnd().accept(cursor)));
   }
 
   @Override
@@ -76,6 +86,9 @@ public final class CallbackDriver implements Driver {
       Answered next = answered.poll();
       if (next == null) {
         return;
+      }
+      while (next.operation instanceof LoadOperation.Scan && !scanEnds.isEmpty()) {
+        scanEnds.remove().run();
       }
       outstanding[next.connection] = false;
       listener.answered(next.connection, next.operation, next.answer);

@@ -103,18 +103,12 @@ public final class SocketDriver<M> implements Driver {
 
   @Override
   public long reconnects() {
-    long result = 0;
-    for (Connection connection : connections) {
-      result += Math.max(0, connection.connects - 1);
-    }
-    return result;
+    return connections.stream().mapToLong(each -> Math.max(0, each.connects - 1)).sum();
   }
 
   @Override
   public void close() {
-    for (Connection connection : connections) {
-      connection.disconnect();
-    }
+    connections.forEach(Connection::disconnect);
     loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     while (!loop.isTerminated()) {
       loop.runNow();
@@ -130,7 +124,7 @@ public final class SocketDriver<M> implements Driver {
     private int connects;
 
     // Channels in a row that brought no answer: the next one waits, twice as long each time.
-    private int fruitless;
+    private int failedAttempts;
 
     Connection(int number) {
       this.number = number;
@@ -151,11 +145,12 @@ public final class SocketDriver<M> implements Driver {
       Channel open = channel;
       if (open != null) {
         send(open, next);
-      } else if (fruitless == 0) {
+      } else if (failedAttempts == 0) {
         connect(next);
       } else {
         long pauseMillis =
-            Math.min(MIN_RECONNECT_MILLIS << Math.min(fruitless - 1, 16), MAX_RECONNECT_MILLIS);
+            Math.min(
+                MIN_RECONNECT_MILLIS << Math.min(failedAttempts - 1, 16), MAX_RECONNECT_MILLIS);
         loop.schedule(() -> connect(next), pauseMillis, TimeUnit.MILLISECONDS);
       }
     }
@@ -170,7 +165,7 @@ public final class SocketDriver<M> implements Driver {
       if (operation != wanted) {
         return; // timed out while it waited
       }
-      fruitless++;
+      failedAttempts++;
       bootstrap
           .clone()
           .handler(
@@ -210,7 +205,7 @@ public final class SocketDriver<M> implements Driver {
         return;
       }
       M answer = (M) message;
-      fruitless = 0;
+      failedAttempts = 0;
       if (!protocol.keepsAlive(answer)) {
         disconnect();
       }

@@ -33,7 +33,7 @@ final class BenchmarkPageTest {
 
   @TempDir private Path folder;
 
-  private final BenchmarkPage page = new BenchmarkPage(results(), Systems.all());
+  private final BenchmarkPage page = new BenchmarkPage(results(), Systems.ALL);
 
   @Test
   void aRowHoldsTheMediansOfAllRounds() {
@@ -114,8 +114,8 @@ final class BenchmarkPageTest {
 
   @Test
   void theSystemsNamesEverySystemAndShapeOnce() {
-    assertThat(Systems.all()).extracting(SystemUnderTest::name).doesNotHaveDuplicates();
-    for (SystemUnderTest system : Systems.all()) {
+    assertThat(Systems.ALL).extracting(SystemUnderTest::name).doesNotHaveDuplicates();
+    for (SystemUnderTest system : Systems.ALL) {
       List<Cell> cells = system.cells(List.of(64, 256, 1));
       assertThat(cells).doesNotHaveDuplicates().hasSizeGreaterThanOrEqualTo(4);
     }

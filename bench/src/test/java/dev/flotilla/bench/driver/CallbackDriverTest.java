@@ -24,6 +24,9 @@ final class CallbackDriverTest implements Driver.Listener {
             @Override
             public void call(
                 int connection, LoadOperation operation, Consumer<CheckedAnswer> answer) {
+              if (operation instanceof LoadOperation.Scan scan) {
+                scan.onEnd().accept("next");
+              }
               open.add(answer);
             }
 
@@ -75,5 +78,16 @@ final class CallbackDriverTest implements Driver.Listener {
     driver.poll(LONG_NANOS, this);
     driver.submit(0, SET);
     assertThat(open).hasSize(2);
+  }
+
+  @Test
+  void theEndOfAScanIsDeliveredByThePollOnly() {
+    driver.submit(0, new LoadOperation.Scan(SET.key(), 1, "", end -> delivered.add("at " + end)));
+    open.getFirst().accept(CheckedAnswer.OK);
+    assertThat(delivered).isEmpty();
+
+    driver.poll(LONG_NANOS, this);
+
+    assertThat(delivered).containsExactly("at next", "0 ok");
   }
 }

@@ -6,6 +6,7 @@ import dev.flotilla.bench.protocol.EtcdClient;
 import dev.flotilla.bench.protocol.EtcdJsonProtocol;
 import dev.flotilla.bench.protocol.SocketDriver;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -38,23 +39,13 @@ public final class EtcdDrivers implements SystemDrivers {
   public Driver.Factory shaped(String shape, String cluster, List<String> servers)
       throws IOException {
     String leader = leader(servers);
+    InetSocketAddress address = SystemDrivers.address(leader);
     return switch (shape) {
-      case SHARED ->
-          connections ->
-              new CallbackDriver(
-                  connections, new EtcdClient(SystemDrivers.address(leader), 1, TIMEOUT_NANOS));
+      case SHARED -> count -> new CallbackDriver(count, new EtcdClient(address, 1, TIMEOUT_NANOS));
       case SEPARATE ->
-          connections ->
-              new CallbackDriver(
-                  connections,
-                  new EtcdClient(SystemDrivers.address(leader), connections, TIMEOUT_NANOS));
+          count -> new CallbackDriver(count, new EtcdClient(address, count, TIMEOUT_NANOS));
       case JSON ->
-          connections ->
-              new SocketDriver<>(
-                  SystemDrivers.address(leader),
-                  connections,
-                  new EtcdJsonProtocol(leader),
-                  TIMEOUT_NANOS);
+          count -> new SocketDriver<>(address, count, new EtcdJsonProtocol(leader), TIMEOUT_NANOS);
       default -> throw new IllegalArgumentException("etcd has no shape " + shape);
     };
   }

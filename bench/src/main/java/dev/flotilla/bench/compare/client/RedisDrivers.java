@@ -97,17 +97,14 @@ public final class RedisDrivers implements SystemDrivers {
         return;
       }
       String line = in.toString(start, lineBytes, US_ASCII).strip();
-      int length = 0;
-      if (line.startsWith("$") && !line.equals("$-1")) {
-        length = Integer.parseInt(line.substring(1));
-        if (in.readableBytes() < lineBytes + length + 2) {
-          return;
-        }
+      boolean hasValue = line.startsWith("$") && !line.equals("$-1");
+      int length = hasValue ? Integer.parseInt(line.substring(1)) : 0;
+      int answerBytes = lineBytes + (hasValue ? length + 2 : 0);
+      if (in.readableBytes() < answerBytes) {
+        return;
       }
-      in.skipBytes(lineBytes);
       byte[] value = new byte[length];
-      in.readBytes(value);
-      in.skipBytes(length > 0 ? 2 : 0);
+      in.getBytes(start + lineBytes, value).skipBytes(answerBytes);
       out.add(new Resp.Answer(line, value));
     }
   }

@@ -35,11 +35,6 @@ public final class FlotillaStarter implements Starter {
   }
 
   @Override
-  public String clientClassPath(Site site) {
-    return site.flotillaClassPath();
-  }
-
-  @Override
   public Servers start(Site site, Processes processes) throws IOException, InterruptedException {
     int port = site.basePort() + PORTS;
     Loopback.checkFree(port);
@@ -60,10 +55,8 @@ public final class FlotillaStarter implements Starter {
         Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", site.javaHome().toString());
     Process supervisor = processes.start(NAME, command, environment);
     long began = System.nanoTime();
-    while (System.nanoTime() - began < TIMEOUT_NANOS && supervisor.isAlive()) {
-      if (supervisor.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
-        break;
-      }
+    while (System.nanoTime() - began < TIMEOUT_NANOS
+        && !supervisor.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
       if (Files.readString(processes.log(NAME)).contains(READY)) {
         return servers(data);
       }

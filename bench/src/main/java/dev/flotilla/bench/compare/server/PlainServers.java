@@ -30,11 +30,6 @@ public abstract sealed class PlainServers implements Starter {
       throws IOException;
 
   @Override
-  public String clientClassPath(Site site) throws IOException {
-    return site.flotillaClassPath();
-  }
-
-  @Override
   public Servers start(Site site, Processes processes) throws IOException {
     List<String> addresses = Loopback.addresses(site.basePort() + portOffset, count);
     List<Long> pids = new ArrayList<>();

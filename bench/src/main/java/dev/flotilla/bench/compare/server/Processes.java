@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The processes of one turn. Closing ends all of them and what they started: asked first, killed
+ * The processes of one trial. Closing ends all of them and what they started: asked first, killed
  * when they take too long. Safe for several threads, since an interrupted run is closed by the
  * thread of the shutdown.
  */
@@ -26,18 +26,18 @@ public final class Processes implements AutoCloseable {
   private static final int TAIL_LINES = 15;
 
   private final Path directory;
-  private final Path ledger;
+  private final Path pidFile;
   private final List<Process> started = new ArrayList<>();
   private boolean closed;
 
   /**
    * @param directory exists; logs go there, and processes are expected to keep their data there
-   * @param ledger a file that gets a line with the number of each process, for who must end them
-   *     when this one was killed
+   * @param pidFile gets the id of each process, so that the script can end them if this JVM is
+   *     killed
    */
-  public Processes(Path directory, Path ledger) {
+  public Processes(Path directory, Path pidFile) {
     this.directory = directory;
-    this.ledger = ledger;
+    this.pidFile = pidFile;
   }
 
   public Path directory() {
@@ -65,7 +65,7 @@ public final class Processes implements AutoCloseable {
     started.add(process);
     process.getOutputStream().close();
     Files.writeString(
-        ledger, process.pid() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        pidFile, process.pid() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     return process;
   }
 
@@ -74,7 +74,7 @@ public final class Processes implements AutoCloseable {
     return directory.resolve(name + ".log");
   }
 
-  /** The ends of all logs, for who asks why something did not start. */
+  /** The ends of all logs, to show why something did not start. */
   public String tails() throws IOException {
     StringBuilder text = new StringBuilder();
     try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "*.log")) {
@@ -106,7 +106,7 @@ public final class Processes implements AutoCloseable {
     started.clear();
   }
 
-  /** Who takes longer is killed next, or hangs in the kernel. */
+  /** A process that takes longer is killed next, or hangs in the kernel. */
   private static void awaitExit(Stream<ProcessHandle> processes) {
     CompletableFuture.allOf(
             processes.map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))

@@ -13,7 +13,9 @@ public interface Starter {
   String version(Site site) throws IOException, InterruptedException;
 
   /** The class path of the client process. */
-  String clientClassPath(Site site) throws IOException;
+  default String clientClassPath(Site site) throws IOException {
+    return site.flotillaClassPath();
+  }
 
   /**
    * Starts everything; need not wait until it answers.

@@ -67,4 +67,10 @@ final class RedisDriversTest {
     assertThat(code(GET, "$-1\r\n")).isEqualTo("MISMATCH");
     assertThat(code(GET, "$5\r\nvalue\r\n")).isEmpty();
   }
+
+  @Test
+  void anEmptyValueLeavesNothingForTheNextAnswer() {
+    assertThat(code(GET, "$0\r\n\r\n")).isEqualTo("MISMATCH");
+    assertThat(code(SET, "+OK\r\n")).isEmpty();
+  }
 }

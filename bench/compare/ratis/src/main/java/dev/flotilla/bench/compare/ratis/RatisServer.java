@@ -1,11 +1,12 @@
 package dev.flotilla.bench.compare.ratis;
 
+import dev.flotilla.bench.compare.client.SystemDrivers;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServer;
@@ -21,13 +22,8 @@ public final class RatisServer {
   /** Runs until the process is ended. */
   public static void main(String[] arguments) throws IOException {
     int number = Integer.parseInt(arguments[1]);
-    List<InetSocketAddress> servers = new ArrayList<>();
-    for (String text : List.of(arguments).subList(2, arguments.length)) {
-      int colon = text.lastIndexOf(':');
-      servers.add(
-          new InetSocketAddress(
-              text.substring(0, colon), Integer.parseInt(text.substring(colon + 1))));
-    }
+    List<InetSocketAddress> servers =
+        Stream.of(arguments).skip(2).map(SystemDrivers::address).toList();
     RaftServer.newBuilder()
         .setServerId(RatisGroup.peer(number))
         .setGroup(RatisGroup.of(servers))
@@ -42,13 +38,11 @@ public final class RatisServer {
     RaftServerConfigKeys.setStorageDir(properties, List.of(directory));
     GrpcConfigKeys.Server.setPort(properties, self.getPort());
     // As shipped: the segmented log is flushed before an entry counts. What would flush it later or
-    // not at all
-    // (unsafe-flush, async-flush) stays off.
+    // not at all (unsafe-flush, async-flush) stays off.
     // Reads through the read index; without this the leader answers from what it has.
     RaftServerConfigKeys.Read.setOption(properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     // The default of 150 to 300 ms is for machines with a core for each server; here it would elect
-    // under load. A
-    // second is what etcd and RheaKV wait.
+    // under load. A second is what etcd and RheaKV wait.
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.valueOf(1, TimeUnit.SECONDS));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.valueOf(2, TimeUnit.SECONDS));
     // Larger files than the default 32 MB, to change them less often; their cached entries must fit

@@ -59,8 +59,7 @@ public final class RheaKvServer {
     RocksDBOptions options = new RocksDBOptions();
     options.setDbPath(directory.resolve("db").toString());
     // The store's own log stays off, as shipped: RheaKV deletes the store at every start and builds
-    // it anew from the
-    // snapshot and the Raft log, so syncing it would cost much and protect nothing.
+    // it anew from the snapshot and the Raft log, so syncing it would protect nothing.
     options.setSync(false);
     options.setDisableWAL(true);
     options.setOpenStatisticsCollector(false);
