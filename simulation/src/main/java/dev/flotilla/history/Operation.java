@@ -39,7 +39,11 @@ public record Operation(
    * The same operation without its answer. It allows everything that the answer allowed, and more.
    */
   Operation opened() {
-    return new Operation(id, process, key, action, callNanos, NEVER, Completion.OPEN);
+    return ended(NEVER, Completion.OPEN);
+  }
+
+  Operation ended(long atNanos, Completion how) {
+    return new Operation(id, process, key, action, callNanos, atNanos, how);
   }
 
   /** A line of readable text, with times in milliseconds since the given moment. */

@@ -65,7 +65,7 @@ public final class Recorder {
     List<Operation> all = new ArrayList<>(ended);
     for (Worker worker : workers) {
       if (worker.pending != null) {
-        all.add(worker.pending.ended(Operation.NEVER, Completion.OPEN));
+        all.add(worker.pending.begun);
       }
     }
     return new History(all);
@@ -110,9 +110,11 @@ public final class Recorder {
           throw new IllegalStateException("no room for more operations on " + key);
         }
         operationsOf.merge(key, 1, Integer::sum);
-        Pending begun = new Pending(this, nextId++, process, key, action, moment());
-        pending = begun;
-        return begun;
+        Operation begun =
+            new Operation(
+                nextId++, process, key, action, moment(), Operation.NEVER, Completion.OPEN);
+        pending = new Pending(this, begun);
+        return pending;
       }
     }
   }
@@ -120,20 +122,12 @@ public final class Recorder {
   /** An operation in flight. It ends exactly once. */
   public final class Pending {
     private final Worker worker;
-    private final int id;
-    private final int process;
-    private final String key;
-    private final Action action;
-    private final long callNanos;
+    private final Operation begun;
     private boolean inDoubt;
 
-    private Pending(Worker worker, int id, int process, String key, Action action, long callNanos) {
+    private Pending(Worker worker, Operation begun) {
       this.worker = worker;
-      this.id = id;
-      this.process = process;
-      this.key = key;
-      this.action = action;
-      this.callNanos = callNanos;
+      this.begun = begun;
     }
 
     /**
@@ -174,14 +168,10 @@ public final class Recorder {
 
     private void end(long returnNanos, Completion completion) {
       if (worker.pending != this) {
-        throw new IllegalStateException("operation " + id + " has ended already");
+        throw new IllegalStateException("operation " + begun.id() + " has ended already");
       }
       worker.pending = null;
-      ended.add(ended(returnNanos, completion));
-    }
-
-    private Operation ended(long returnNanos, Completion completion) {
-      return new Operation(id, process, key, action, callNanos, returnNanos, completion);
+      ended.add(begun.ended(returnNanos, completion));
     }
   }
 }

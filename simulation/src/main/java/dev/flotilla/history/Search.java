@@ -123,7 +123,7 @@ final class Search<S> {
         if (path.isEmpty()) {
           return Result.IMPOSSIBLE;
         }
-        take(top.placed);
+        unplace(top.placed);
         continue;
       }
       if (++steps > maxSteps) {
@@ -139,7 +139,7 @@ final class Search<S> {
           int first = firstLeft(top.first);
           path.add(new Frame<>(state, candidate, lowest, first, candidates(first)));
         } else {
-          take(candidate);
+          unplace(candidate);
         }
       }
     }
@@ -198,20 +198,12 @@ final class Search<S> {
         found[count++] = i;
       }
     }
-    // The first return may have decreased during the loop, so the operations found are checked
-    // again.
-    int kept = 0;
-    for (int i = 0; i < count; i++) {
-      if (operations.get(found[i]).callNanos() <= firstReturn) {
-        found[kept++] = found[i];
-      }
-    }
     for (int i = answered; i < operations.size(); i++) {
       if (!isPlaced(i) && operations.get(i).callNanos() <= firstReturn) {
-        found[kept++] = i;
+        found[count++] = i;
       }
     }
-    return Arrays.copyOf(found, kept);
+    return Arrays.copyOf(found, count);
   }
 
   private boolean isPlaced(int operation) {
@@ -225,7 +217,7 @@ final class Search<S> {
     }
   }
 
-  private void take(int operation) {
+  private void unplace(int operation) {
     bits[operation >>> 6] &= ~(1L << operation);
     if (operation < answered) {
       left++;

@@ -11,6 +11,7 @@ import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Checks that the cluster has converged after all faults ended. */
 final class ConvergenceCheck {
@@ -37,13 +38,13 @@ final class ConvergenceCheck {
     }
     for (int group : world.topology().groups().keySet()) {
       if (!onlyFirst || missing.isEmpty()) {
-        look(group, missing);
+        check(group, missing);
       }
     }
     return missing;
   }
 
-  private void look(int group, List<String> missing) {
+  private void check(int group, List<String> missing) {
     List<Integer> leaders = new ArrayList<>();
     long commit = 0;
     for (int node : world.hostsOf(group)) {
@@ -80,13 +81,22 @@ final class ConvergenceCheck {
 
   /** The membership that the group's leader has; empty without a leader. */
   private Membership membership(int group) {
+    CoreStatus leader = leader(group);
+    return leader == null ? Membership.EMPTY : leader.membership();
+  }
+
+  private @Nullable CoreStatus leader(int group) {
     for (int node : world.hostsOf(group)) {
       ReplicaView view = world.host(node).view(group);
       if (view != null && view.status().role() == Role.LEADER) {
-        return view.status().membership();
+        return view.status();
       }
     }
-    return Membership.EMPTY;
+    return null;
+  }
+
+  boolean allGroupsHaveLeaders() {
+    return world.topology().groups().keySet().stream().allMatch(group -> leader(group) != null);
   }
 
   /** The sum of all groups' newest terms. It is constant in a stable cluster. */
@@ -104,7 +114,7 @@ final class ConvergenceCheck {
   }
 
   /** Whether all voters of each group have applied the same position. */
-  boolean standsStill() {
+  boolean hasEqualPositions() {
     return world.topology().groups().keySet().stream()
         .allMatch(group ->
             membership(group).voters().stream()

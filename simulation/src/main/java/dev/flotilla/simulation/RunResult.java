@@ -1,6 +1,6 @@
 package dev.flotilla.simulation;
 
-import dev.flotilla.simulation.check.Marks;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Trace;
 import dev.flotilla.simulation.world.Violation;
 import java.util.List;

@@ -15,7 +15,6 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.DeterministicRandom;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.RunObserver;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
 import dev.flotilla.simulation.world.WorldSettings;
@@ -26,7 +25,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 
 /**
  * Configures a scenario's nodes: the real key-value state machine on an engine made for simulation.
@@ -41,15 +39,13 @@ final class ScenarioSettings implements WorldSettings {
   private static final int MIN_RECORD_BYTES = 8 << 10;
 
   private final Scenario scenario;
-  private final Supplier<RunObserver> observer;
   private final Map<Integer, String> addresses = new TreeMap<>();
   private final Map<Integer, KvOptions> options = new TreeMap<>();
-  private final DeterministicRandom dice;
+  private final DeterministicRandom random;
 
-  ScenarioSettings(Scenario scenario, Supplier<RunObserver> observer) {
+  ScenarioSettings(Scenario scenario) {
     this.scenario = scenario;
-    this.observer = observer;
-    this.dice = new DeterministicRandom(scenario.seed());
+    this.random = new DeterministicRandom(scenario.seed());
     for (int node = 1; node <= scenario.topology().nodes(); node++) {
       addresses.put(node, Topology.address(node));
     }
@@ -69,7 +65,7 @@ final class ScenarioSettings implements WorldSettings {
   }
 
   @Override
-  public List<ReplicaSpec> replicas(Host host, Map<Integer, StateMachine> machines) {
+  public List<ReplicaSpec> replicas(Host host) {
     List<ReplicaSpec> specs = new ArrayList<>();
     for (int group : host.groups()) {
       specs.add(
@@ -79,12 +75,7 @@ final class ScenarioSettings implements WorldSettings {
               founders(host.id(), group),
               !host.hasLostDisk(),
               MAX_COMMAND_BYTES,
-              directory -> {
-                StateMachine machine =
-                    observer.get().watched(host, group, machine(host, group, directory));
-                machines.put(group, machine);
-                return machine;
-              }));
+              directory -> host.watch(group, machine(host, group, directory))));
     }
     return specs;
   }
@@ -93,7 +84,8 @@ final class ScenarioSettings implements WorldSettings {
     return switch (scenario.store()) {
       case KV ->
           new KvStateMachine(
-              engine(host, directory, KvStateMachine.SCANNED_PREFIX), kvOptions(group));
+              engine(host, directory, KvStateMachine.SCANNED_PREFIX),
+              options.computeIfAbsent(group, this::kvOptions));
       case MVCC ->
           new MvccStateMachine(
               engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
@@ -104,7 +96,7 @@ final class ScenarioSettings implements WorldSettings {
   private KvEngine engine(Host host, String directory, int scannedPrefix) {
     return new WriteBackEngine(
         new InMemoryEngine(host.disk(), directory, memtableBytes()),
-        drains(),
+        flushExecutor(),
         recordBytes(),
         scannedPrefix);
   }
@@ -126,20 +118,20 @@ final class ScenarioSettings implements WorldSettings {
 
   /** Small, so that the state machine also has to flush while the disk is full. */
   private long memtableBytes() {
-    return 256L << DeterministicRandom.below(dice.roll(78, 0), 6);
+    return 256L << DeterministicRandom.below(random.roll(78, 0), 6);
   }
 
   /** From smaller than most batches to rarely full. */
   private int recordBytes() {
-    return MIN_RECORD_BYTES << DeterministicRandom.below(dice.roll(80, 0), 5);
+    return MIN_RECORD_BYTES << DeterministicRandom.below(random.roll(80, 0), 5);
   }
 
   /**
    * Runs background flushes immediately, or not at all, so that the state machine flushes only when
    * it must.
    */
-  private Executor drains() {
-    return DeterministicRandom.below(dice.roll(79, 0), 2) == 0 ? Runnable::run : later -> {};
+  private Executor flushExecutor() {
+    return DeterministicRandom.below(random.roll(79, 0), 2) == 0 ? Runnable::run : later -> {};
   }
 
   /** The initial members. Empty for a node that joins later. */
@@ -149,10 +141,6 @@ final class ScenarioSettings implements WorldSettings {
   }
 
   private KvOptions kvOptions(int group) {
-    return options.computeIfAbsent(group, this::newKvOptions);
-  }
-
-  private KvOptions newKvOptions(int group) {
     return new KvOptions(
         1,
         scenario.topology().slots().ranges(group).stream()
@@ -170,7 +158,7 @@ final class ScenarioSettings implements WorldSettings {
   @Override
   public long driftPerMillion(int node) {
     int most = scenario.driftPerMillion();
-    return most == 0 ? 0 : DeterministicRandom.below(dice.roll(77, node), 2L * most + 1) - most;
+    return most == 0 ? 0 : DeterministicRandom.below(random.roll(77, node), 2L * most + 1) - most;
   }
 
   @Override

@@ -35,10 +35,10 @@ public final class Scenarios {
     int chaosMillis = 6_000 + random.nextInt(14_000);
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, FIRST_FAULT_MILLIS, chaosMillis)
-            .draw(profile.faults());
+            .draw(profile.faults);
     return new Scenario(
         seed,
-        profile.store(),
+        profile.store,
         topology,
         raft(random.split()),
         new WalOptions(4 << 10, 1 << 10),
@@ -102,7 +102,7 @@ public final class Scenarios {
   }
 
   private static LinkConditions links(SplittableRandom random, Profile profile) {
-    if (!profile.badLinks()) {
+    if (!profile.badLinks) {
       return LinkConditions.CALM;
     }
     return new LinkConditions(
@@ -149,18 +149,6 @@ public final class Scenarios {
       this.store = store;
       this.faults = faults;
       this.badLinks = badLinks;
-    }
-
-    Store store() {
-      return store;
-    }
-
-    Set<Fault.Kind> faults() {
-      return faults;
-    }
-
-    boolean badLinks() {
-      return badLinks;
     }
   }
 }

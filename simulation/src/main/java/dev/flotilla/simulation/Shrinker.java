@@ -5,8 +5,8 @@ import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.LinkConditions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reduces a failing scenario as long as it fails with the same violation (delta debugging, Zeller
@@ -26,20 +26,8 @@ final class Shrinker {
    */
   Shrinker(RunResult failed, Consumer<String> progress) {
     this.smallest = failed;
-    this.rule = rule(failed);
+    this.rule = Objects.requireNonNull(failed.violation()).rule();
     this.progress = progress;
-  }
-
-  private static @Nullable String ruleOrNull(RunResult result) {
-    return result.violation() == null ? null : result.violation().rule();
-  }
-
-  private static String rule(RunResult failed) {
-    String rule = ruleOrNull(failed);
-    if (rule == null) {
-      throw new IllegalArgumentException("a run that passed has nothing to shrink");
-    }
-    return rule;
   }
 
   RunResult shrink() {
@@ -71,10 +59,7 @@ final class Shrinker {
         }
       }
       if (!dropped || chunk > 1) {
-        if (chunk == 1) {
-          return;
-        }
-        chunk = Math.max(1, chunk / 2);
+        chunk /= 2;
       }
     }
   }
@@ -84,17 +69,14 @@ final class Shrinker {
     while (smaller && runs < MAX_RUNS) {
       WorkloadPlan plan = smallest.scenario().workload();
       smaller =
-          (plan.operations() > 1
-                  && tryOut(
-                      smallest
-                          .scenario()
-                          .withWorkload(plan.resized(plan.clients(), plan.operations() / 2))))
+          (plan.operations() > 1 && tryOut(plan.resized(plan.clients(), plan.operations() / 2)))
               || (plan.clients() > 1
-                  && tryOut(
-                      smallest
-                          .scenario()
-                          .withWorkload(plan.resized(plan.clients() - 1, plan.operations()))));
+                  && tryOut(plan.resized(plan.clients() - 1, plan.operations())));
     }
+  }
+
+  private boolean tryOut(WorkloadPlan plan) {
+    return tryOut(smallest.scenario().withWorkload(plan));
   }
 
   private boolean tryOut(Scenario scenario) {
@@ -103,7 +85,7 @@ final class Shrinker {
     }
     runs++;
     RunResult result = Simulation.run(scenario);
-    if (!rule.equals(ruleOrNull(result))) {
+    if (result.violation() == null || !rule.equals(result.violation().rule())) {
       return false;
     }
     smallest = result;

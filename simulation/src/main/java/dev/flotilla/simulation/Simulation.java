@@ -3,15 +3,14 @@ package dev.flotilla.simulation;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
 import dev.flotilla.simulation.check.KvCommandChecker;
-import dev.flotilla.simulation.check.Mark;
-import dev.flotilla.simulation.check.Marks;
 import dev.flotilla.simulation.check.MvccCommandChecker;
 import dev.flotilla.simulation.faults.Nemesis;
 import dev.flotilla.simulation.workload.KvWorkload;
 import dev.flotilla.simulation.workload.MvccWorkload;
 import dev.flotilla.simulation.workload.Workload;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Timeline;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -42,60 +41,45 @@ public final class Simulation {
    */
   private static final long LAST_ENTRIES_NANOS = 5_000 * NANOS_PER_MILLI;
 
-  private static final long LOOK_EVERY_NANOS = 50 * NANOS_PER_MILLI;
+  private static final long POLL_NANOS = 50 * NANOS_PER_MILLI;
   private static final long LEADERLESS_NANOS = 3_000 * NANOS_PER_MILLI;
 
   /** A run with more events would probably never end. */
   private static final long MAX_EVENTS = 4_000_000;
 
   private final Scenario scenario;
-  private final Marks marks = new Marks();
   private final KvCommandChecker.SlotOwners slotOwners = new KvCommandChecker.SlotOwners();
   private final Map<Integer, KvCommandChecker> kvCheckers = new TreeMap<>();
   private final Map<Integer, MvccCommandChecker> mvccCheckers = new TreeMap<>();
   private final World world;
-  private final InvariantChecker invariants;
+  private final ConvergenceCheck convergence;
   private final Workload workload;
-  private final Nemesis striker;
+  private final Nemesis nemesis;
 
   private Simulation(Scenario scenario) {
     this.scenario = scenario;
-    InvariantChecker[] made = new InvariantChecker[1];
     this.world =
         new World(
-            scenario.seed(),
-            scenario.topology(),
-            new ScenarioSettings(scenario, () -> made[0]),
-            LinkConditions.CALM,
-            created -> {
-              made[0] =
-                  new InvariantChecker(
-                      created,
-                      World.CLUSTER,
-                      scenario.raft(),
-                      scenario.wal(),
-                      marks,
-                      this::commandChecker);
-              return made[0];
-            });
-    this.invariants = made[0];
+            scenario.seed(), scenario.topology(), new ScenarioSettings(scenario), this::invariants);
     this.workload =
         switch (scenario.store()) {
           case KV ->
-              new KvWorkload(
-                  world,
-                  scenario.workload(),
-                  scenario.raft().leaseReads(),
-                  kvCheckers,
-                  invariants,
-                  marks);
-          case MVCC ->
-              new MvccWorkload(world, scenario.workload(), mvccCheckers, invariants, marks);
+              new KvWorkload(world, scenario.workload(), scenario.raft().leaseReads(), kvCheckers);
+          case MVCC -> new MvccWorkload(world, scenario.workload(), mvccCheckers);
         };
-    this.striker = new Nemesis(world, scenario.links(), workload::crowd);
+    this.nemesis = new Nemesis(world, scenario.links(), workload::burst);
+    this.convergence = new ConvergenceCheck(world, workload);
   }
 
-  private CommandChecker commandChecker(int group) {
+  private InvariantChecker invariants(World observed) {
+    return new InvariantChecker(
+        observed,
+        scenario.raft(),
+        scenario.wal(),
+        group -> commandChecker(group, observed.marks()));
+  }
+
+  private CommandChecker commandChecker(int group, Marks marks) {
     return switch (scenario.store()) {
       case KV ->
           kvCheckers.computeIfAbsent(group, id -> new KvCommandChecker(id, marks, slotOwners));
@@ -114,101 +98,88 @@ public final class Simulation {
   private RunResult run() {
     int operations = 0;
     try {
-      operations = story();
+      operations = runPhases();
     } catch (Violation e) {
-      invariants.report(e);
+      world.report(e);
     } catch (RuntimeException | StackOverflowError e) {
-      invariants.report(new Violation("the simulation itself works", String.valueOf(e), e));
+      world.report(new Violation("the simulation itself works", String.valueOf(e), e));
     }
-    marksOfTheWorld();
     return new RunResult(
         scenario,
-        invariants.violation(),
+        world.violation(),
         world.trace().hash(),
         world.timeline().nowNanos(),
-        world.timeline().happened(),
+        world.timeline().eventCount(),
         operations,
-        striker.struck(),
-        marks,
+        nemesis.injected(),
+        world.marks(),
         world.trace().lastEvents());
   }
 
-  private int story() {
+  private int runPhases() {
     Timeline time = world.timeline();
     world.network().setConditions(scenario.links());
     world.hosts().forEach(Host::start);
     time.at(CLIENTS_START_NANOS, workload::start);
-    striker.schedule(scenario.faults());
+    nemesis.schedule(scenario.faults());
     watchForLeaderlessness(0);
-    goOn(scenario.chaosMillis() * NANOS_PER_MILLI);
-    if (invariants.violation() == null) {
+    runUntil(scenario.chaosMillis() * NANOS_PER_MILLI);
+    if (world.violation() == null) {
       recover();
     }
-    if (invariants.violation() != null) {
+    if (world.violation() != null) {
       return 0;
     }
-    return workload.judge();
+    return workload.checkHistory();
   }
 
   private void recover() {
     Timeline time = world.timeline();
-    striker.healEverything();
+    nemesis.healEverything();
     long healed = time.nowNanos();
-    goOn(healed + AFTERMATH_NANOS);
+    runUntil(healed + AFTERMATH_NANOS);
     workload.stop();
-    ConvergenceCheck recovery = new ConvergenceCheck(world, workload);
-    while (invariants.violation() == null && !recovery.isComplete()) {
+    while (world.violation() == null && !convergence.isComplete()) {
       if (time.nowNanos() > healed + RECOVERY_NANOS) {
-        throw new Violation("everything recovers in time", recovery.whatIsMissing());
+        throw new Violation("everything recovers in time", convergence.whatIsMissing());
       }
-      goOn(time.nowNanos() + LOOK_EVERY_NANOS);
+      runUntil(time.nowNanos() + POLL_NANOS);
     }
-    workload.lastLook();
-    long terms = recovery.terms();
-    goOn(time.nowNanos() + REST_NANOS);
-    if (invariants.violation() == null) {
-      if (!workload.hasLooked()) {
+    workload.beginFinalRead();
+    long terms = convergence.terms();
+    runUntil(time.nowNanos() + REST_NANOS);
+    if (world.violation() == null) {
+      if (!workload.isFinalReadComplete()) {
         throw new Violation(
             "everything can be read after recovery",
-            workload.whatIsLookedAt() + "; " + recovery.whatIsMissing());
+            workload.finalReadProgress() + "; " + convergence.whatIsMissing());
       }
-      if (recovery.terms() != terms) {
+      if (convergence.terms() != terms) {
         throw new Violation(
-            "terms come to rest", "the sum went from " + terms + " to " + recovery.terms());
+            "terms come to rest", "the sum went from " + terms + " to " + convergence.terms());
       }
       long until = time.nowNanos() + LAST_ENTRIES_NANOS;
-      while (!recovery.standsStill() && time.nowNanos() < until) {
-        goOn(time.nowNanos() + LOOK_EVERY_NANOS / 10);
+      while (!convergence.hasEqualPositions() && time.nowNanos() < until) {
+        runUntil(time.nowNanos() + POLL_NANOS / 10);
       }
-      recovery.checkEqualStates();
+      convergence.checkEqualStates();
     }
   }
 
-  private void goOn(long untilNanos) {
+  private void runUntil(long untilNanos) {
     Timeline time = world.timeline();
-    while (invariants.violation() == null && time.step(untilNanos)) {
-      if (time.happened() > MAX_EVENTS) {
+    while (world.violation() == null && time.step(untilNanos)) {
+      if (time.eventCount() > MAX_EVENTS) {
         throw new Violation(
-            "a run comes to its end", time.happened() + " events by " + time.nowNanos() + " ns");
+            "a run comes to its end", time.eventCount() + " events by " + time.nowNanos() + " ns");
       }
     }
   }
 
   private void watchForLeaderlessness(long sinceNanos) {
-    boolean allLed = world.topology().groups().keySet().stream().allMatch(invariants::hasLeader);
-    long since = allLed ? world.timeline().nowNanos() : sinceNanos;
-    marks.hitIf(
-        world.timeline().nowNanos() - since > LEADERLESS_NANOS,
-        Mark.GROUP_WITHOUT_LEADER_FOR_SECONDS);
+    long now = world.timeline().nowNanos();
+    long since = convergence.allGroupsHaveLeaders() ? now : sinceNanos;
+    world.marks().hitIf(now - since > LEADERLESS_NANOS, Mark.GROUP_WITHOUT_LEADER_FOR_SECONDS);
     world.timeline().after(LEADERLESS_NANOS / 6, () -> watchForLeaderlessness(since));
-  }
-
-  private void marksOfTheWorld() {
-    marks.hitIf(world.network().lost() > 0, Mark.MESSAGE_LOST);
-    marks.hitIf(world.network().repeated() > 0, Mark.MESSAGE_REPEATED);
-    marks.hitIf(world.network().replayed() > 0, Mark.OLD_MESSAGE_REPLAYED);
-    marks.hitIf(
-        world.balancers().stream().anyMatch(balancer -> balancer.lives() > 1),
-        Mark.BALANCER_RESTARTED);
   }
 }

@@ -18,7 +18,7 @@ final class SpaceTimeDiagram {
   private static final int WIDTH = 22;
 
   /** Events that are frequent and tell little. */
-  private static final Set<String> DULL = new TreeSet<>(List.of("loop", "applier", "snapshots"));
+  private static final Set<String> OMITTED = new TreeSet<>(List.of("loop", "applier", "snapshots"));
 
   private final List<Trace.Event> events;
   private final List<Integer> endpoints;
@@ -46,7 +46,7 @@ final class SpaceTimeDiagram {
     List<String> rows = new ArrayList<>();
     Map<String, String> states = new HashMap<>();
     for (Trace.Event event : events) {
-      if (DULL.contains(event.what())) {
+      if (OMITTED.contains(event.what())) {
         continue;
       }
       String text = text(event);

@@ -1,7 +1,10 @@
 package dev.flotilla.simulation.check;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -44,15 +47,23 @@ final class ApplyChecker {
       return;
     }
     marks.hitIf(entry.commands().size() > 1, Mark.ENTRY_WITH_SEVERAL_COMMANDS);
-    commands.applied(entry, results);
+    try {
+      commands.applied(entry, results);
+    } catch (InvalidProtocolBufferException e) {
+      throw new Violation("commands can be read", "g" + group + " at " + entry.index(), e);
+    }
   }
 
   void queried(int node, byte[] result) {
-    commands.queried(node, result);
+    try {
+      commands.queried(node, result);
+    } catch (InvalidProtocolBufferException e) {
+      throw new Violation("answers can be read", "g%d n%d".formatted(group, node), e);
+    }
   }
 
   /** Checks the state that a replica has reached, by applying entries or by a snapshot. */
-  void stands(int node, AppliedPosition position, long stateHash) {
+  void checkState(int node, AppliedPosition position, long stateHash) {
     Long known = states.putIfAbsent(position.index(), stateHash);
     if (known != null && known != stateHash) {
       throw new Violation(

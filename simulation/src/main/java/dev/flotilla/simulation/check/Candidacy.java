@@ -44,20 +44,11 @@ final class Candidacy {
         counted.add(vote.node());
       }
     }
-    if (!isEnough(membership, membership.voters(), counted)
-        || (membership.isJoint() && !isEnough(membership, membership.outgoingVoters(), counted))) {
+    if (!Majorities.winsElection(membership, counted)) {
       throw new Violation(
           "leaders are elected by those who count",
           "%s leads term %d of %s with the votes of %s; it was given %s"
               .formatted(name, status.term(), membership, counted, votes));
     }
-  }
-
-  /** Before any replica is registered, an election needs the votes of all members. */
-  private static boolean isEnough(Membership membership, Set<Integer> half, Set<Integer> counted) {
-    if (!membership.isInitialised()) {
-      return counted.containsAll(half);
-    }
-    return half.stream().filter(counted::contains).count() > half.size() / 2;
   }
 }

@@ -11,12 +11,12 @@ final class ChainChecker {
 
   private final Map<At, Integer> chains = new HashMap<>();
 
-  void look(int node, int group, CoreStatus status) {
-    look(node, new At(group, status.lastIndex(), status.lastTerm()), status.lastChain());
-    look(node, new At(group, status.base().index(), status.base().term()), status.base().chain());
+  void check(int node, int group, CoreStatus status) {
+    check(node, new At(group, status.lastIndex(), status.lastTerm()), status.lastChain());
+    check(node, new At(group, status.base().index(), status.base().term()), status.base().chain());
   }
 
-  private void look(int node, At at, int chain) {
+  private void check(int node, At at, int chain) {
     Integer known = chain == 0 ? null : chains.putIfAbsent(at, chain);
     if (known != null && known != chain) {
       throw new Violation(

@@ -5,6 +5,8 @@ import dev.flotilla.proto.raft.v1.VoteRequest;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.replica.ReplicaView;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 import java.util.HashMap;
 import java.util.Map;
@@ -39,7 +41,7 @@ final class DurabilityChecker {
    * Sets the incarnation of the replica. A new one, after a wiped or damaged disk, is not bound by
    * what its predecessor said: its messages do not count until the group admits it again (H50).
    */
-  void is(long incarnationNow) {
+  private void setIncarnation(long incarnationNow) {
     if (incarnation == incarnationNow) {
       return;
     }
@@ -85,8 +87,8 @@ final class DurabilityChecker {
    *
    * @param log the replica's log, with the terms of the entries that it acknowledges
    */
-  void told(RaftMessage message, ReplicaView log) {
-    is(message.getIncarnation());
+  void checkSent(RaftMessage message, ReplicaView log) {
+    setIncarnation(message.getIncarnation());
     switch (message.getBodyCase()) {
       // Both carry a term that no replica has entered yet.
       case PRE_VOTE_REQUEST, PRE_VOTE_REPLY -> {
@@ -163,7 +165,7 @@ final class DurabilityChecker {
    */
   void check(ReplicaView view, BiPredicate<Long, Long> heldIsCommitted) {
     CoreStatus status = view.status();
-    is(status.incarnation());
+    setIncarnation(status.incarnation());
     check(new HardState(status.term(), status.vote()));
     if (heldIndex <= status.base().index()) {
       return;
@@ -198,9 +200,5 @@ final class DurabilityChecker {
           "%s voted for n%d in term %d and its disk has n%d"
               .formatted(name, vote, hardState.term(), hardState.vote()));
     }
-  }
-
-  long heldIndex() {
-    return heldIndex;
   }
 }

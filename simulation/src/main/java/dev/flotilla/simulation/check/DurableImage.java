@@ -9,7 +9,9 @@ import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.log.LogIdentity;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.log.WriteAheadLog;
+import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -17,27 +19,25 @@ import java.util.SplittableRandom;
 /** A node's log as it would be after a power loss now, with everything unsynced lost. */
 final class DurableImage implements AutoCloseable {
   private final WriteAheadLog log;
+  private final int node;
 
-  private DurableImage(WriteAheadLog log) {
-    this.log = log;
-  }
-
-  static DurableImage of(SimulatedDisk disk, String cluster, int node, WalOptions options) {
-    SimulatedDisk image = disk.durableImage();
+  DurableImage(Host host, WalOptions options) {
+    node = host.id();
+    SimulatedDisk image = host.disk().durableImage();
     try {
       NodeIdentity identity =
           NodeIdentityFile.openOrCreate(
-                  image, cluster, node, new SplittableRandom(0), List.of("wal"))
+                  image, World.CLUSTER, node, new SplittableRandom(0), List.of("wal"))
               .identity();
-      return new DurableImage(
+      log =
           WriteAheadLog.open(
               image,
               "wal",
               new LogIdentity(node, identity.incarnation()),
               options,
-              BackgroundWork.INLINE));
+              BackgroundWork.INLINE);
     } catch (IOException e) {
-      throw new Violation("what is durable can be read", "n" + node, e);
+      throw unreadable(node, e);
     }
   }
 
@@ -55,7 +55,15 @@ final class DurableImage implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
-    log.close();
+  public void close() {
+    try {
+      log.close();
+    } catch (IOException e) {
+      throw unreadable(node, e);
+    }
+  }
+
+  static Violation unreadable(int node, IOException cause) {
+    return new Violation("what is durable can be read", "n" + node, cause);
   }
 }

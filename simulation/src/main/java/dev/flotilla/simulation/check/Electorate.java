@@ -5,6 +5,7 @@ import dev.flotilla.raft.core.MembershipStatus;
 import dev.flotilla.simulation.world.Violation;
 import java.util.Collection;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Checks that a committed entry is safe immediately: no replica without it could be elected by the
@@ -60,19 +61,13 @@ final class Electorate {
   }
 
   private static boolean couldWin(Voter candidate, Collection<Voter> voters) {
-    Membership membership = candidate.membership;
-    return majority(membership.voters(), candidate, voters)
-        && (!membership.isJoint() || majority(membership.outgoingVoters(), candidate, voters));
-  }
-
-  private static boolean majority(Set<Integer> half, Voter candidate, Collection<Voter> voters) {
-    long votes =
+    Set<Integer> votes =
         voters.stream()
-            .filter(voter -> half.contains(voter.node))
             .filter(voter -> counts(candidate.membership, voter.node, voter.incarnation))
             .filter(voter -> voter.wouldVoteFor(candidate))
-            .count();
-    return !candidate.membership.isInitialised() ? votes == half.size() : votes > half.size() / 2;
+            .map(Voter::node)
+            .collect(Collectors.toSet());
+    return Majorities.winsElection(candidate.membership, votes);
   }
 
   /**
@@ -80,7 +75,7 @@ final class Electorate {
    * ones count.
    */
   static boolean counts(Membership membership, int node, long incarnation) {
-    long bound = membership.incarnationOf(node);
-    return bound == 0 ? !membership.isInitialised() : bound == incarnation;
+    long registered = membership.incarnationOf(node);
+    return registered == 0 ? !membership.isInitialised() : registered == incarnation;
   }
 }

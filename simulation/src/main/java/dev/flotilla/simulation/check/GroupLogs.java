@@ -7,6 +7,8 @@ import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.MembershipCodec;
 import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.replica.ReplicaView;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +18,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +32,7 @@ final class GroupLogs {
    * A removed leader may lead for so many more checks: if a snapshot brought the commit of its
    * removal, it steps down only after the next commit.
    */
-  private static final int MAX_LOOKS_AS_OUTSIDER = 20;
+  private static final int MAX_CHECKS_AS_OUTSIDER = 20;
 
   /** The position of an entry. */
   private record At(long index, long term) {}
@@ -54,7 +58,7 @@ final class GroupLogs {
      * The number of consecutive checks in which it led without being a voter of a settled
      * membership.
      */
-    int looksAsOutsider;
+    int checksAsOutsider;
 
     Shadow(CoreStatus status) {
       this.status = status;
@@ -73,6 +77,15 @@ final class GroupLogs {
      */
     long termAt(long index) {
       return index == baseIndex ? baseTerm : terms.get((int) (index - baseIndex) - 1);
+    }
+
+    /** Whether the log has the entry, or has compacted it. */
+    boolean holds(long index, long term) {
+      return index <= baseIndex || (index <= lastIndex() && termAt(index) == term);
+    }
+
+    boolean hasCommittedInItsTerm() {
+      return termAt(Math.max(status.commitIndex(), baseIndex)) == status.term();
     }
 
     void truncateAfter(long index) {
@@ -94,7 +107,7 @@ final class GroupLogs {
 
   private final int group;
   private final Marks marks;
-  private final Clocks clocks;
+  private final IntToLongFunction nanoTimeOf;
   private final Map<At, Content> entries = new HashMap<>();
   private final Map<Long, Integer> leaders = new HashMap<>();
   private final TreeMap<Integer, Shadow> shadows = new TreeMap<>();
@@ -108,7 +121,7 @@ final class GroupLogs {
    * Indexes at which damaged logs began again, from the position of their state machine. The
    * membership in force there was lost with the log.
    */
-  private final TreeSet<Long> blankPlaces = new TreeSet<>();
+  private final TreeSet<Long> repairedBases = new TreeSet<>();
 
   /** Terms of the committed entries; index 1 is at position 0. */
   private final List<Long> committed = new ArrayList<>();
@@ -135,14 +148,10 @@ final class GroupLogs {
     }
   }
 
-  interface Clocks {
-    long nanoTime(int node);
-  }
-
-  GroupLogs(int group, Marks marks, Clocks clocks) {
+  GroupLogs(int group, Marks marks, IntToLongFunction nanoTimeOf) {
     this.group = group;
     this.marks = marks;
-    this.clocks = clocks;
+    this.nanoTimeOf = nanoTimeOf;
   }
 
   long committedIndex() {
@@ -195,7 +204,7 @@ final class GroupLogs {
     }
   }
 
-  void look(int node, ReplicaView view, Truncations truncations) {
+  void check(int node, ReplicaView view, LongConsumer onTruncatedAfter) {
     CoreStatus status = view.status();
     Shadow shadow = shadows.get(node);
     if (shadow == null) {
@@ -207,13 +216,13 @@ final class GroupLogs {
         committedMemberships.putIfAbsent(0L, status.membership());
       }
       if (status.base().index() > 0 && status.base().membership().isEmpty()) {
-        blankPlaces.add(status.base().index());
+        repairedBases.add(status.base().index());
       }
     }
     shadow.status = status;
-    lookAtLog(node, view, shadow, truncations);
+    checkLog(node, view, shadow, onTruncatedAfter);
     long committedBefore = committed.size();
-    lookAtCommit(node, status, shadow);
+    checkCommit(node, status, shadow);
     if (committed.size() > committedBefore) {
       checkElectorate();
       checkLeases(node, status.term());
@@ -222,9 +231,9 @@ final class GroupLogs {
       throw new Violation(
           "terms never go back", at(node) + "from " + shadow.term + " to " + status.term());
     }
-    lookAtRole(node, status, shadow);
-    lookAtMembership(node, status, shadow);
-    lookForOutsider(node, status, shadow);
+    checkRole(node, status, shadow);
+    checkMembership(node, status, shadow);
+    checkRemovedLeader(node, status, shadow);
     shadow.term = status.term();
     shadow.role = status.role();
   }
@@ -233,7 +242,7 @@ final class GroupLogs {
    * Checks that a leader changes members one change at a time, and only after an entry of its term
    * is committed (H45).
    */
-  private void lookAtMembership(int node, CoreStatus status, Shadow shadow) {
+  private void checkMembership(int node, CoreStatus status, Shadow shadow) {
     long index = status.membershipIndex();
     boolean changed =
         index > shadow.membershipIndex
@@ -241,8 +250,7 @@ final class GroupLogs {
             && index > status.base().index()
             && shadow.termAt(index) == status.term();
     boolean settled =
-        shadow.membershipIndex <= status.commitIndex()
-            && shadow.termAt(Math.max(status.commitIndex(), shadow.baseIndex)) == status.term();
+        shadow.membershipIndex <= status.commitIndex() && shadow.hasCommittedInItsTerm();
     if (changed && !settled) {
       throw new Violation(
           "one change of members at a time",
@@ -257,14 +265,14 @@ final class GroupLogs {
    * Checks that a leader that is no longer a voter steps down once that membership is committed
    * (thesis 4.2.2).
    */
-  private void lookForOutsider(int node, CoreStatus status, Shadow shadow) {
+  private void checkRemovedLeader(int node, CoreStatus status, Shadow shadow) {
     boolean outside =
         status.role() == Role.LEADER
             && status.membershipSettled()
             && !status.membership().isVoter(node)
-            && shadow.termAt(Math.max(status.commitIndex(), shadow.baseIndex)) == status.term();
-    shadow.looksAsOutsider = outside ? shadow.looksAsOutsider + 1 : 0;
-    if (shadow.looksAsOutsider > MAX_LOOKS_AS_OUTSIDER) {
+            && shadow.hasCommittedInItsTerm();
+    shadow.checksAsOutsider = outside ? shadow.checksAsOutsider + 1 : 0;
+    if (shadow.checksAsOutsider > MAX_CHECKS_AS_OUTSIDER) {
       throw new Violation(
           "a removed leader goes",
           at(node)
@@ -273,13 +281,7 @@ final class GroupLogs {
     }
   }
 
-  /** Receives the truncations of a replica's log. */
-  interface Truncations {
-    /** The replica's log has lost all entries after {@code index}. */
-    void truncatedAfter(long index);
-  }
-
-  private void lookAtLog(int node, ReplicaView view, Shadow shadow, Truncations truncations) {
+  private void checkLog(int node, ReplicaView view, Shadow shadow, LongConsumer onTruncatedAfter) {
     CoreStatus status = view.status();
     long base = status.base().index();
     if (base < shadow.baseIndex) {
@@ -315,7 +317,7 @@ final class GroupLogs {
             at(node) + "lost " + (same + 1) + " to " + shadow.lastIndex() + " of its log");
       }
       truncated(node, status, shadow, same);
-      truncations.truncatedAfter(same);
+      onTruncatedAfter.accept(same);
     }
     if (same < last) {
       add(node, shadow, view.log().entries(same + 1, last));
@@ -372,7 +374,7 @@ final class GroupLogs {
         + entry.kind().ordinal();
   }
 
-  private void lookAtCommit(int node, CoreStatus status, Shadow shadow) {
+  private void checkCommit(int node, CoreStatus status, Shadow shadow) {
     long commit = status.commitIndex();
     if (commit < shadow.commit && commit < status.base().index()) {
       throw new Violation("the commit index never goes back", at(node) + shadow.commit);
@@ -450,7 +452,7 @@ final class GroupLogs {
     }
   }
 
-  private void lookAtRole(int node, CoreStatus status, Shadow shadow) {
+  private void checkRole(int node, CoreStatus status, Shadow shadow) {
     if (status.role() == Role.LEADER) {
       leads(node, status.term());
       if (shadow.role != Role.LEADER || shadow.term != status.term()) {
@@ -476,11 +478,9 @@ final class GroupLogs {
   /** Checks that a leader has every entry that was committed in terms up to its own. */
   private void checkComplete(int node, Shadow shadow) {
     long index = committed.size();
-    if (index == 0 || index <= shadow.baseIndex) {
-      return;
-    }
-    boolean has = index <= shadow.lastIndex() && shadow.termAt(index) == committedTerm(index);
-    if (!has && committedTerm(index) <= shadow.term) {
+    if (index > 0
+        && !shadow.holds(index, committedTerm(index))
+        && committedTerm(index) <= shadow.term) {
       throw new Violation(
           "leader completeness",
           at(node)
@@ -495,7 +495,7 @@ final class GroupLogs {
    */
   private void checkLeases(int node, long term) {
     shadows.forEach((other, shadow) -> {
-      long left = shadow.status.leaseEndNanos() - clocks.nanoTime(other);
+      long left = shadow.status.leaseEndNanos() - nanoTimeOf.applyAsLong(other);
       if (shadow.role == Role.LEADER && shadow.term < term && left > 0) {
         throw new Violation(
             "no lease outlives its leader",
@@ -514,7 +514,7 @@ final class GroupLogs {
     Map.Entry<Long, Membership> known = committedMemberships.floorEntry(status.base().index());
     if (known != null
         && status.membershipIndex() <= status.base().index()
-        && !isOfPlace(status.membership(), status.base().index(), known)) {
+        && !isMembershipAt(status.membership(), status.base().index(), known)) {
       throw new Violation(
           "snapshots hold the membership of their place",
           at(node)
@@ -539,19 +539,19 @@ final class GroupLogs {
    * replica that installs it stays passive until its log contains another one. It is valid only
    * after a damaged log began again, and before the next membership.
    */
-  private boolean isOfPlace(
+  private boolean isMembershipAt(
       Membership membership, long index, Map.Entry<Long, Membership> committedThere) {
     if (!membership.isEmpty()) {
       return membership.equals(committedThere.getValue());
     }
-    Long blank = blankPlaces.floor(index);
+    Long blank = repairedBases.floor(index);
     return blank != null && blank >= committedThere.getKey();
   }
 
   /** Checks the same for a snapshot that is offered, whether or not it is installed later. */
   void offered(int node, long index, Membership membership) {
     Map.Entry<Long, Membership> known = committedMemberships.floorEntry(index);
-    if (known != null && index <= committed.size() && !isOfPlace(membership, index, known)) {
+    if (known != null && index <= committed.size() && !isMembershipAt(membership, index, known)) {
       throw new Violation(
           "snapshots hold the membership of their place",
           at(node)
@@ -564,20 +564,16 @@ final class GroupLogs {
     long index = committed.size();
     long term = committedTerm(index);
     List<Electorate.Voter> voters = new ArrayList<>();
-    shadows.forEach((node, shadow) -> {
-      boolean holds =
-          index <= shadow.baseIndex
-              || (index <= shadow.lastIndex() && shadow.termAt(index) == term);
-      voters.add(
-          new Electorate.Voter(
-              node,
-              shadow.status.incarnation(),
-              shadow.status.membershipStatus(),
-              shadow.status.membership(),
-              shadow.termAt(shadow.lastIndex()),
-              shadow.lastIndex(),
-              holds));
-    });
+    shadows.forEach((node, shadow) ->
+        voters.add(
+            new Electorate.Voter(
+                node,
+                shadow.status.incarnation(),
+                shadow.status.membershipStatus(),
+                shadow.status.membership(),
+                shadow.termAt(shadow.lastIndex()),
+                shadow.lastIndex(),
+                shadow.holds(index, term))));
     Electorate.check(group, index, term, voters);
   }
 

@@ -1,7 +1,6 @@
 package dev.flotilla.simulation.check;
 
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
@@ -22,19 +21,20 @@ import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import dev.flotilla.simulation.world.DeterministicRandom;
 import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.RunObserver;
-import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
-/** Checks the invariants after every event and keeps the first violation. */
+/** Checks the invariants after every event. */
 public final class InvariantChecker implements RunObserver {
   /**
    * Covers the difference between two clocks from drift and slow disks. Injected jumps are much
@@ -56,7 +56,6 @@ public final class InvariantChecker implements RunObserver {
   private static final long FAR_BEHIND = 50;
 
   private final World world;
-  private final String cluster;
   private final RaftOptions raft;
   private final WalOptions wal;
   private final Marks marks;
@@ -71,55 +70,25 @@ public final class InvariantChecker implements RunObserver {
   private final Set<Long> offered = new TreeSet<>();
 
   private long passes;
-  private long looks;
-  private @Nullable Violation violation;
+  private long samples;
 
   /**
    * @param commands knows the commands of a group
    */
   public InvariantChecker(
-      World world,
-      String cluster,
-      RaftOptions raft,
-      WalOptions wal,
-      Marks marks,
-      IntFunction<CommandChecker> commands) {
+      World world, RaftOptions raft, WalOptions wal, IntFunction<CommandChecker> commands) {
     this.world = world;
-    this.cluster = cluster;
     this.raft = raft;
     this.wal = wal;
-    this.marks = marks;
-    Topology topology = world.topology();
-    topology
-        .groups()
-        .forEach((group, members) -> {
-          logs.put(group, new GroupLogs(group, marks, node -> world.host(node).nanoTime()));
-          effects.put(group, new ApplyChecker(group, marks, commands.apply(group)));
-        });
-  }
-
-  /** The first violation; null = none. */
-  public @Nullable Violation violation() {
-    return violation;
-  }
-
-  public void report(Violation found) {
-    if (violation == null) {
-      violation = found;
-      world.trace().note(0, "VIOLATION " + found.getMessage());
-    }
-  }
-
-  private void guarded(Runnable check) {
-    try {
-      check.run();
-    } catch (Violation e) {
-      report(e);
+    this.marks = world.marks();
+    for (int group : world.topology().groups().keySet()) {
+      logs.put(group, new GroupLogs(group, marks, node -> world.host(node).clock().nanoTime()));
+      effects.put(group, new ApplyChecker(group, marks, commands.apply(group)));
     }
   }
 
   private GroupLogs logs(int group) {
-    return java.util.Objects.requireNonNull(logs.get(group));
+    return Objects.requireNonNull(logs.get(group));
   }
 
   private ReplicaChecks replica(int node, int group) {
@@ -131,31 +100,29 @@ public final class InvariantChecker implements RunObserver {
   @Override
   public void started(Host host) {
     marks.hitIf(host.lives() > 1, Mark.NODE_RESTARTED);
-    guarded(() -> {
-      for (int group : world.groupsOf(host.id())) {
-        ReplicaView view = host.view(group);
-        if (view == null) {
-          continue;
-        }
-        ReplicaChecks replica = replica(host.id(), group);
-        if (!host.isImpaired()) {
-          replica.checkIdentity(view.status());
-        }
-        replica.durability.check(view, logs(group)::isCommitted);
-        StateMachine machine = host.machine(group);
-        marks.hitIf(
-            machine != null && machine.applied().index() < view.status().lastIndex(),
-            Mark.STATE_BEHIND_LOG_AT_START);
-        marks.hitIf(view.status().lastIndex() < replica.sentUpTo, Mark.UNSYNCED_ENTRIES_LOST);
-        replica.sentUpTo = 0;
-        logs(group).look(host.id(), view, index -> {});
+    for (int group : host.groups()) {
+      ReplicaView view = host.view(group);
+      if (view == null) {
+        continue;
       }
-    });
+      ReplicaChecks replica = replica(host.id(), group);
+      if (!host.isImpaired()) {
+        replica.checkIdentity(view.status());
+      }
+      replica.durability.check(view, logs(group)::isCommitted);
+      StateMachine machine = host.machine(group);
+      marks.hitIf(
+          machine != null && machine.applied().index() < view.status().lastIndex(),
+          Mark.STATE_BEHIND_LOG_AT_START);
+      marks.hitIf(view.status().lastIndex() < replica.sentUpTo, Mark.UNSYNCED_ENTRIES_LOST);
+      replica.sentUpTo = 0;
+      logs(group).check(host.id(), view, index -> {});
+    }
   }
 
   @Override
   public void ended(Host host, String how) {
-    for (int group : world.groupsOf(host.id())) {
+    for (int group : host.groups()) {
       logs(group).forget(host.id());
     }
     marks.hitIf(
@@ -165,49 +132,49 @@ public final class InvariantChecker implements RunObserver {
     marks.hitIf(world.hosts().stream().noneMatch(Host::isUp), Mark.ALL_NODES_DOWN);
     if (how.startsWith("could not start")) {
       marks.hit(Mark.START_FAILED);
-      if (!host.storageExcuse() && !host.isImpaired()) {
-        report(new Violation("a node can start from what it left", "n" + host.id() + " " + how));
+      if (!host.hasStorageFault() && !host.isImpaired()) {
+        world.report(
+            new Violation("a node can start from what it left", "n" + host.id() + " " + how));
       }
     }
     Host.Exit exit = host.exit();
     if (exit != null) {
       marks.hitIf(exit.code() == 70, Mark.EXIT_70);
-      if (exit.code() != 70 || !host.storageExcuse()) {
-        report(new Violation("nodes end for storage failures only", "n" + host.id() + " " + exit));
+      if (exit.code() != 70 || !host.hasStorageFault()) {
+        world.report(
+            new Violation("nodes end for storage failures only", "n" + host.id() + " " + exit));
       }
     }
   }
 
   @Override
-  public void passed(Host host, String duty) {
+  public void passed(Host host, String agent) {
     passes++;
-    world.trace().event(host.id(), duty, 0, 0, 0);
-    guarded(() -> {
-      for (int group : world.groupsOf(host.id())) {
-        ReplicaView view = host.view(group);
-        if (view != null) {
-          look(host, group, view);
-          if (duty.equals(Host.LOOP)) {
-            ReplicaChecks replica = replica(host.id(), group);
-            replica.contact.look(view.status());
-            replica.rounds.checkLease(host.id(), view.status(), host.nanoTime());
-          }
+    world.trace().event(host.id(), agent, 0, 0, 0);
+    for (int group : host.groups()) {
+      ReplicaView view = host.view(group);
+      if (view != null) {
+        check(host, group, view);
+        if (agent.equals(Host.LOOP)) {
+          ReplicaChecks replica = replica(host.id(), group);
+          replica.contact.check(view.status());
+          replica.rounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
         }
       }
-      if (host.isImpaired() && isWholeAgain(host)) {
-        host.setImpaired(false);
-        marks.hit(Mark.DAMAGED_REPLICA_WHOLE_AGAIN);
-        world.trace().note(host.id(), "whole again");
-      }
-      if (passes % BOUNDS_EVERY_PASSES == 0) {
-        checkBounds(host);
-      }
-    });
+    }
+    if (host.isImpaired() && hasRejoined(host)) {
+      host.setImpaired(false);
+      marks.hit(Mark.DAMAGED_REPLICA_WHOLE_AGAIN);
+      world.trace().note(host.id(), "whole again");
+    }
+    if (passes % BOUNDS_EVERY_PASSES == 0) {
+      checkBounds(host);
+    }
   }
 
   /** Whether all groups of a damaged host have admitted its replicas again, or removed them. */
-  private boolean isWholeAgain(Host host) {
-    return world.groupsOf(host.id()).stream()
+  private boolean hasRejoined(Host host) {
+    return host.groups().stream()
         .allMatch(group -> {
           ReplicaView view = host.view(group);
           Membership membership = logs(group).newestMembership();
@@ -221,7 +188,7 @@ public final class InvariantChecker implements RunObserver {
         });
   }
 
-  private void look(Host host, int group, ReplicaView view) {
+  private void check(Host host, int group, ReplicaView view) {
     int node = host.id();
     if (view.failure() != null) {
       throw new Violation(
@@ -231,13 +198,13 @@ public final class InvariantChecker implements RunObserver {
     replica.noteIdentity(view.status());
     GroupLogs log = logs(group);
     boolean led = log.leads(node);
-    log.look(node, view, index -> replica.durability.truncatedAfter(index, view));
-    chains.look(node, group, view.status());
+    log.check(node, view, index -> replica.durability.truncatedAfter(index, view));
+    chains.check(node, group, view.status());
     if (!led && view.status().role() == Role.LEADER) {
       replica.candidacy.elected(node, view.status());
     }
     marks.hitIf(
-        led && host.isDiskSlow() && view.status().role() != Role.LEADER,
+        led && host.diskFaults().isSlow() && view.status().role() != Role.LEADER,
         Mark.SLOW_DISK_COST_THE_LEADERSHIP);
     Membership membership = view.status().membership();
     marks.hitIf(membership.isJoint(), Mark.JOINT_MEMBERSHIP);
@@ -262,7 +229,7 @@ public final class InvariantChecker implements RunObserver {
       throw new Violation("disk use is bounded", "n" + host.id() + " uses " + used + " bytes");
     }
     marks.hitIf(segments(host) > 3, Mark.LOG_OF_SEVERAL_SEGMENTS);
-    for (int group : world.groupsOf(host.id())) {
+    for (int group : host.groups()) {
       ReplicaView view = host.view(group);
       if (view != null
           && view.status().lastIndex() - view.status().base().index() > MAX_LOG_ENTRIES) {
@@ -275,49 +242,41 @@ public final class InvariantChecker implements RunObserver {
     try {
       return host.disk().list("wal").size();
     } catch (IOException e) {
-      throw new Violation("what is durable can be read", "n" + host.id(), e);
+      throw DurableImage.unreadable(host.id(), e);
     }
   }
 
   @Override
-  public void sending(Host host, int toNode, MessageBatch batch) {
-    guarded(() -> {
-      for (RaftMessage message : batch.getMessagesList()) {
-        ReplicaView view = host.view(message.getGroup());
-        if (view == null) {
-          continue;
-        }
+  public void sending(Host host, MessageBatch batch) {
+    for (RaftMessage message : batch.getMessagesList()) {
+      ReplicaView view = host.view(message.getGroup());
+      if (view != null) {
         sending(host, message, view);
       }
-    });
+    }
   }
 
   private void sending(Host host, RaftMessage message, ReplicaView view) {
     int node = host.id();
-    world
-        .trace()
-        .event(
-            node,
-            message.getBodyCase().name(),
-            message.getTo(),
-            message.getTerm(),
-            message.getGroup());
-    ReplicaChecks replica = replica(node, message.getGroup());
-    DurabilityChecker promised = replica.durability;
-    promised.told(message, view);
+    int group = message.getGroup();
+    String type = message.getBodyCase().name();
+    world.trace().event(node, type, message.getTo(), message.getTerm(), group);
+    ReplicaChecks replica = replica(node, group);
+    replica.durability.checkSent(message, view);
     switch (message.getBodyCase()) {
       case APPEND_ENTRIES -> {
-        logs(message.getGroup()).leads(node, message.getTerm());
+        logs(group).leads(node, message.getTerm());
         replica.sentUpTo =
             message.getAppendEntries().getPrevIndex()
                 + message.getAppendEntries().getEntriesCount();
       }
       case HEARTBEAT -> {
-        logs(message.getGroup()).leads(node, message.getTerm());
-        replica.rounds.sent(message.getTerm(), message.getHeartbeat().getRound(), host.nanoTime());
+        logs(group).leads(node, message.getTerm());
+        replica.rounds.sent(
+            message.getTerm(), message.getHeartbeat().getRound(), host.clock().nanoTime());
       }
       case TIMEOUT_NOW -> {
-        logs(message.getGroup()).leads(node, message.getTerm());
+        logs(group).leads(node, message.getTerm());
         marks.hit(Mark.TRANSFER_ASKED_FOR);
       }
       case PRE_VOTE_REPLY ->
@@ -325,12 +284,12 @@ public final class InvariantChecker implements RunObserver {
       case VOTE_REPLY -> {
         marks.hitIf(!message.getVoteReply().getGranted(), Mark.VOTE_REFUSED);
         if (message.getVoteReply().getGranted()) {
-          checkImage(host, message.getGroup(), 0, 0, promised);
+          checkImage(host, group, 0, 0);
         }
       }
       case VOTE_REQUEST -> {
         marks.hitIf(message.getVoteRequest().getLeadershipTransfer(), Mark.CAMPAIGN_BY_TRANSFER);
-        checkImage(host, message.getGroup(), 0, 0, promised);
+        checkImage(host, group, 0, 0);
       }
       case APPEND_ENTRIES_REPLY -> {
         marks.hitIf(!message.getAppendEntriesReply().getSuccess(), Mark.APPEND_REFUSED);
@@ -341,11 +300,13 @@ public final class InvariantChecker implements RunObserver {
         long base = view.status().base().index();
         if (success && match > base) {
           long term = view.log().entries(match, match).getFirst().term();
-          sampleImage(host, message.getGroup(), match, term, promised);
+          if (isSampled(node * 31L + 5)) {
+            checkImage(host, group, match, term);
+          }
         } else if (success && match == base && base > 0) {
           // This may acknowledge a snapshot that was just installed.
-          checkImage(host, message.getGroup(), base, view.status().base().term(), promised);
-          checkSnapshotOf(host, message.getGroup(), view.status().base());
+          checkImage(host, group, base, view.status().base().term());
+          checkSnapshotOf(host, group, view.status().base());
         }
       }
       case PRE_VOTE_REQUEST, HEARTBEAT_REPLY, BODY_NOT_SET -> {}
@@ -385,12 +346,11 @@ public final class InvariantChecker implements RunObserver {
         marks.hit(Mark.SNAPSHOT_OFFERED);
         offered.add(message.getOffer().getTransfer());
         SnapshotManifest manifest = message.getOffer().getManifest();
-        guarded(() ->
-            logs(message.getGroup())
-                .offered(
-                    host.id(),
-                    manifest.getIndex(),
-                    MembershipCodec.decode(manifest.getMembership().toByteArray())));
+        logs(message.getGroup())
+            .offered(
+                host.id(),
+                manifest.getIndex(),
+                MembershipCodec.decode(manifest.getMembership().toByteArray()));
       }
       case CHUNK -> {
         boolean first = offered.remove(message.getChunk().getTransfer());
@@ -401,16 +361,11 @@ public final class InvariantChecker implements RunObserver {
       case PROGRESS -> {
         SnapshotProgress progress = message.getProgress();
         if (progress.getStatus() == SnapshotStatus.SNAPSHOT_STATUS_COMPLETE && !host.isImpaired()) {
-          guarded(() -> checkStored(host, message.getGroup(), progress.getIndex(), ""));
+          checkStored(host, message.getGroup(), progress.getIndex(), "");
         }
       }
       case BODY_NOT_SET -> {}
     }
-  }
-
-  @Override
-  public void membersChanged(boolean done) {
-    marks.hit(done ? Mark.MEMBERS_CHANGED : Mark.CHANGE_OF_MEMBERS_REFUSED);
   }
 
   @Override
@@ -426,49 +381,36 @@ public final class InvariantChecker implements RunObserver {
 
   @Override
   public void answersRead(Host host, int group, ReadArrival arrival) {
-    guarded(() -> {
-      StateMachine machine = host.machine(group);
-      if (machine != null && machine.applied().index() < arrival.committedIndex()) {
-        throw new Violation(
-            "reads see what was committed before",
-            "n%d of g%d answers from %s, and %d was committed when it was asked"
-                .formatted(host.id(), group, machine.applied(), arrival.committedIndex()));
-      }
-      ReplicaView view = host.view(group);
-      if (view != null && !raft.leaseReads()) {
-        replica(host.id(), group).rounds.checkRead(arrival, host.id(), view.status());
-      }
-    });
-  }
-
-  @Override
-  public void retried() {
-    marks.hit(Mark.RETRIED);
-  }
-
-  private void sampleImage(
-      Host host, int group, long index, long term, DurabilityChecker promised) {
-    if (DeterministicRandom.below(world.dice().roll(host.id() * 31L + 5, looks++), IMAGE_EVERY)
-        == 0) {
-      checkImage(host, group, index, term, promised);
+    StateMachine machine = host.machine(group);
+    if (machine != null && machine.applied().index() < arrival.committedIndex()) {
+      throw new Violation(
+          "reads see what was committed before",
+          "n%d of g%d answers from %s, and %d was committed when it was asked"
+              .formatted(host.id(), group, machine.applied(), arrival.committedIndex()));
     }
+    ReplicaView view = host.view(group);
+    if (view != null && !raft.leaseReads()) {
+      replica(host.id(), group).rounds.checkRead(arrival, host.id(), view.status());
+    }
+  }
+
+  private boolean isSampled(long purpose) {
+    return DeterministicRandom.below(world.random().roll(purpose, samples++), IMAGE_EVERY) == 0;
   }
 
   /** Checks that what a message says is durable when the message is sent. */
-  private void checkImage(Host host, int group, long index, long term, DurabilityChecker promised) {
+  private void checkImage(Host host, int group, long index, long term) {
     if (host.isImpaired()) {
       return;
     }
-    try (DurableImage image = DurableImage.of(host.disk(), cluster, host.id(), wal)) {
-      promised.check(image.hardState(group));
+    try (DurableImage image = new DurableImage(host, wal)) {
+      replica(host.id(), group).durability.check(image.hardState(group));
       if (index > 0 && !image.holds(group, index, term)) {
         throw new Violation(
             "nothing is told before it is durable",
             "n%d acknowledges entry %d of g%d, which is not on its disk"
                 .formatted(host.id(), index, group));
       }
-    } catch (IOException e) {
-      throw new Violation("what is durable can be read", "n" + host.id(), e);
     }
   }
 
@@ -497,31 +439,27 @@ public final class InvariantChecker implements RunObserver {
             "n%d of g%d acknowledges the snapshot at %d".formatted(host.id(), group, index));
       }
     } catch (IOException e) {
-      throw new Violation("what is durable can be read", "n" + host.id(), e);
+      throw DurableImage.unreadable(host.id(), e);
     }
   }
 
   @Override
   public void acknowledged(int group, long index) {
-    if (index < 1
-        || DeterministicRandom.below(world.dice().roll(group * 37L + 6, looks++), IMAGE_EVERY)
-            != 0) {
+    if (index < 1 || !isSampled(group * 37L + 6)) {
       return;
     }
-    guarded(() -> {
-      if (index > logs(group).committedIndex()) {
-        throw new Violation(
-            "what is acknowledged is committed", "g%d: entry %d".formatted(group, index));
-      }
-      GroupLogs.Committers committers = logs(group).committersOf(index);
-      if (committers == null) {
-        return;
-      }
-      checkMajority(group, index, committers.voters());
-      if (!committers.outgoing().isEmpty()) {
-        checkMajority(group, index, committers.outgoing());
-      }
-    });
+    if (index > logs(group).committedIndex()) {
+      throw new Violation(
+          "what is acknowledged is committed", "g%d: entry %d".formatted(group, index));
+    }
+    GroupLogs.Committers committers = logs(group).committersOf(index);
+    if (committers == null) {
+      return;
+    }
+    checkMajority(group, index, committers.voters());
+    if (!committers.outgoing().isEmpty()) {
+      checkMajority(group, index, committers.outgoing());
+    }
   }
 
   private void checkMajority(int group, long index, Set<Integer> voters) {
@@ -532,10 +470,8 @@ public final class InvariantChecker implements RunObserver {
         holders++; // it may have had the entry before the damage
         continue;
       }
-      try (DurableImage image = DurableImage.of(host.disk(), cluster, node, wal)) {
+      try (DurableImage image = new DurableImage(host, wal)) {
         holders += image.holds(group, index, logs(group).committedTerm(index)) ? 1 : 0;
-      } catch (IOException e) {
-        throw new Violation("what is durable can be read", "n" + node, e);
       }
     }
     if (holders <= voters.size() / 2) {
@@ -546,7 +482,7 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void declined(ErrorCode error, Outcome outcome) {
+  public void declined(ErrorCode error) {
     switch (error) {
       case ERROR_CODE_NOT_LEADER -> marks.hit(Mark.REDIRECTED);
       case ERROR_CODE_OVERLOADED -> marks.hit(Mark.OVERLOADED);
@@ -562,10 +498,9 @@ public final class InvariantChecker implements RunObserver {
     return new WatchedMachine(
         host.id(),
         machine,
-        java.util.Objects.requireNonNull(effects.get(group)),
+        Objects.requireNonNull(effects.get(group)),
         () -> latestMillis(group),
-        marks,
-        this::report);
+        world);
   }
 
   /**
@@ -575,16 +510,9 @@ public final class InvariantChecker implements RunObserver {
   private long latestMillis(int group) {
     long[] latest =
         world.hostsOf(group).stream()
-            .mapToLong(node -> world.host(node).latestWallMillis())
+            .mapToLong(node -> world.host(node).clock().latestWallMillis())
             .sorted()
             .toArray();
     return latest[Math.max(0, latest.length - 2)] + CLOCK_TOLERANCE_MILLIS;
-  }
-
-  /** Whether a running replica leads the group. */
-  public boolean hasLeader(int group) {
-    return world.hostsOf(group).stream()
-        .map(node -> world.host(node).view(group))
-        .anyMatch(view -> view != null && view.status().role() == Role.LEADER);
   }
 }

@@ -1,8 +1,9 @@
 package dev.flotilla.simulation.check;
 
+import static dev.flotilla.simulation.world.Protobufs.oneLine;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -12,6 +13,8 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -67,20 +70,17 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void applied(CommittedEntry entry, List<byte[]> results) {
-    try {
-      for (int i = 0; i < results.size(); i++) {
-        took(
-            entry.index(),
-            Command.parseFrom(entry.commands().get(i)),
-            CommandResult.parseFrom(results.get(i)));
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new Violation("commands can be read", "g" + group + " at " + entry.index(), e);
+  public void applied(CommittedEntry entry, List<byte[]> results)
+      throws InvalidProtocolBufferException {
+    for (int i = 0; i < results.size(); i++) {
+      checkCommand(
+          entry.index(),
+          Command.parseFrom(entry.commands().get(i)),
+          CommandResult.parseFrom(results.get(i)));
     }
   }
 
-  private void took(long index, Command command, CommandResult result) {
+  private void checkCommand(long index, Command command, CommandResult result) {
     switch (command.getOpCase()) {
       case ASSIGN_SLOTS -> {
         if (result.getStatus() == Status.STATUS_OK) {
@@ -179,22 +179,14 @@ public final class KvCommandChecker implements CommandChecker {
 
   /** Checks the answer to a query: an expired key is absent, even before it is swept (H57). */
   @Override
-  public void queried(int node, byte[] result) {
-    try {
-      QueryResult answer = QueryResult.parseFrom(result);
-      if (answer.getExpiresAtMillis() != 0
-          && answer.getExpiresAtMillis() <= answer.getClockMillis()) {
-        throw new Violation(
-            "expired keys are absent",
-            "g%d n%d: at %d a key was there that expired at %d"
-                .formatted(group, node, answer.getClockMillis(), answer.getExpiresAtMillis()));
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new Violation("answers can be read", "g%d n%d".formatted(group, node), e);
+  public void queried(int node, byte[] result) throws InvalidProtocolBufferException {
+    QueryResult answer = QueryResult.parseFrom(result);
+    if (answer.getExpiresAtMillis() != 0
+        && answer.getExpiresAtMillis() <= answer.getClockMillis()) {
+      throw new Violation(
+          "expired keys are absent",
+          "g%d n%d: at %d a key was there that expired at %d"
+              .formatted(group, node, answer.getClockMillis(), answer.getExpiresAtMillis()));
     }
-  }
-
-  private static String oneLine(Message message) {
-    return message.toString().replace('\n', ' ');
   }
 }

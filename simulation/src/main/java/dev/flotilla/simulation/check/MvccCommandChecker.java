@@ -1,13 +1,16 @@
 package dev.flotilla.simulation.check;
 
+import static dev.flotilla.simulation.world.Protobufs.oneLine;
+
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.model.MvccModel;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 import java.util.HashMap;
 import java.util.List;
@@ -36,23 +39,20 @@ public final class MvccCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void applied(CommittedEntry entry, List<byte[]> results) {
+  public void applied(CommittedEntry entry, List<byte[]> results)
+      throws InvalidProtocolBufferException {
     long revision = model.revision();
     model.begin(entry.term(), entry.stampMillis());
     marks.hitIf(model.revision() > revision, Mark.STORE_LEASE_ENDED);
-    try {
-      for (int i = 0; i < results.size(); i++) {
-        took(
-            entry.index(),
-            Command.parseFrom(entry.commands().get(i)),
-            CommandResult.parseFrom(results.get(i)).toBuilder().clearMessage().build());
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new Violation("commands can be read", "g" + group + " at " + entry.index(), e);
+    for (int i = 0; i < results.size(); i++) {
+      checkCommand(
+          entry.index(),
+          Command.parseFrom(entry.commands().get(i)),
+          CommandResult.parseFrom(results.get(i)).toBuilder().clearMessage().build());
     }
   }
 
-  private void took(long index, Command command, CommandResult result) {
+  private void checkCommand(long index, Command command, CommandResult result) {
     if (command.getSeq() == 0) {
       compare(index, command, result);
       return;
@@ -94,21 +94,13 @@ public final class MvccCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void queried(int node, byte[] result) {
-    try {
-      QueryResult answer = QueryResult.parseFrom(result);
-      if (answer.getRevision() > model.revision()
-          || answer.getCompactRevision() > model.compacted()) {
-        throw new Violation(
-            "no replica is ahead of the log",
-            "g%d n%d: {%s} at %d".formatted(group, node, oneLine(answer), model.revision()));
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new Violation("answers can be read", "g%d n%d".formatted(group, node), e);
+  public void queried(int node, byte[] result) throws InvalidProtocolBufferException {
+    QueryResult answer = QueryResult.parseFrom(result);
+    if (answer.getRevision() > model.revision()
+        || answer.getCompactRevision() > model.compacted()) {
+      throw new Violation(
+          "no replica is ahead of the log",
+          "g%d n%d: {%s} at %d".formatted(group, node, oneLine(answer), model.revision()));
     }
-  }
-
-  private static String oneLine(Message message) {
-    return message.toString().replace('\n', ' ');
   }
 }

@@ -24,8 +24,8 @@ final class QuorumContact {
     this.timeoutNanos = 2 * options.electionTimeoutMaxNanos();
   }
 
-  void look(CoreStatus status) {
-    if (status.role() != Role.LEADER || hearsFrom(status)) {
+  void check(CoreStatus status) {
+    if (status.role() != Role.LEADER || Majorities.isQuorum(status.membership(), heard(status))) {
       passesWithout = 0;
       return;
     }
@@ -34,13 +34,6 @@ final class QuorumContact {
           "a leader without a quorum steps down",
           name + " leads term " + status.term() + " and hears only from these: " + heard(status));
     }
-  }
-
-  private boolean hearsFrom(CoreStatus status) {
-    Set<Integer> heard = heard(status);
-    return majority(status.membership().voters(), heard)
-        && (!status.membership().isJoint()
-            || majority(status.membership().outgoingVoters(), heard));
   }
 
   /** The nodes that answered recently, and the leader itself. */
@@ -53,9 +46,5 @@ final class QuorumContact {
       }
     }
     return heard;
-  }
-
-  private static boolean majority(Set<Integer> half, Set<Integer> heard) {
-    return half.stream().filter(heard::contains).count() > half.size() / 2;
   }
 }

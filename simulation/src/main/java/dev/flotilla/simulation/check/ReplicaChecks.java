@@ -3,6 +3,7 @@ package dev.flotilla.simulation.check;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.MembershipStatus;
 import dev.flotilla.raft.core.RaftOptions;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 
 /** The checks of one node's replica of a group, across restarts. */

@@ -5,10 +5,11 @@ import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoRoomException;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
+import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** A state machine whose calls are checked. */
@@ -17,22 +18,19 @@ final class WatchedMachine implements StateMachine {
   private final StateMachine machine;
   private final ApplyChecker effects;
   private final LongSupplier latestMillis;
-  private final Marks marks;
-  private final Consumer<Violation> report;
+  private final World world;
 
   WatchedMachine(
       int node,
       StateMachine machine,
       ApplyChecker effects,
       LongSupplier latestMillis,
-      Marks marks,
-      Consumer<Violation> report) {
+      World world) {
     this.node = node;
     this.machine = machine;
     this.effects = effects;
     this.latestMillis = latestMillis;
-    this.marks = marks;
-    this.report = report;
+    this.world = world;
   }
 
   @Override
@@ -49,11 +47,11 @@ final class WatchedMachine implements StateMachine {
     try {
       results = machine.apply(entries);
     } catch (NoRoomException e) {
-      marks.hit(Mark.NO_ROOM_TO_APPLY);
-      look(() -> checkUntouched(before, clockMillis, hash));
+      world.marks().hit(Mark.NO_ROOM_TO_APPLY);
+      world.check(() -> checkUntouched(before, clockMillis, hash));
       throw e;
     }
-    look(() -> {
+    world.check(() -> {
       if (machine.clockMillis() < clockMillis) {
         throw new Violation(
             "a group's time never goes back",
@@ -66,7 +64,7 @@ final class WatchedMachine implements StateMachine {
       for (int i = 0; i < entries.size(); i++) {
         effects.applied(node, entries.get(i), results.get(i));
       }
-      effects.stands(node, machine.applied(), machine.stateHash());
+      effects.checkState(node, machine.applied(), machine.stateHash());
     });
     return results;
   }
@@ -94,7 +92,7 @@ final class WatchedMachine implements StateMachine {
   @Override
   public byte[] query(byte[] query, long groupMillis) {
     byte[] result = machine.query(query, groupMillis);
-    look(() -> {
+    world.check(() -> {
       checkTime(groupMillis);
       effects.queried(node, result);
     });
@@ -124,16 +122,16 @@ final class WatchedMachine implements StateMachine {
     try {
       machine.install(directory);
     } catch (NoRoomException e) {
-      look(() -> checkUntouched(before, clockMillis, hash));
+      world.check(() -> checkUntouched(before, clockMillis, hash));
       throw e;
     }
-    look(() -> {
+    world.check(() -> {
       if (machine.applied().index() < before.index()) {
         throw new Violation(
             "snapshots never move a state back",
             "n" + node + " from " + before + " to " + machine.applied());
       }
-      effects.stands(node, machine.applied(), machine.stateHash());
+      effects.checkState(node, machine.applied(), machine.stateHash());
     });
   }
 
@@ -160,17 +158,5 @@ final class WatchedMachine implements StateMachine {
   @Override
   public void close() {
     machine.close();
-  }
-
-  /**
-   * Reports a violation and does not throw it, because the replica would treat it as an error of
-   * its own.
-   */
-  private void look(Runnable check) {
-    try {
-      check.run();
-    } catch (Violation e) {
-      report.accept(e);
-    }
   }
 }

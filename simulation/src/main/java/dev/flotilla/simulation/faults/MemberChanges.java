@@ -9,6 +9,7 @@ import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -59,7 +60,7 @@ final class MemberChanges {
         request.setAdd(add);
       }
     }
-    leader.assembly().changeMembers(request.build(), this::progress);
+    leader.runtime().changeMembers(request.build(), this::progress);
   }
 
   /** Restarts the node with a replica of the group, if it has none. */
@@ -77,9 +78,9 @@ final class MemberChanges {
   private void progress(ChangeMembersProgress progress) {
     world.trace().event(0, progress.getStage().name(), progress.getMatchIndex(), 0, 0);
     if (progress.getStage() == ChangeStage.CHANGE_STAGE_DONE) {
-      world.membersChanged(true);
+      world.marks().hit(Mark.MEMBERS_CHANGED);
     } else if (progress.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED) {
-      world.membersChanged(false);
+      world.marks().hit(Mark.CHANGE_OF_MEMBERS_REFUSED);
     }
   }
 }

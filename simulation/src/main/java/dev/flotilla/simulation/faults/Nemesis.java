@@ -22,39 +22,29 @@ public final class Nemesis {
 
   private final World world;
   private final LinkConditions usual;
-  private final Consumer<Balancer> crowd;
-  private final List<Runnable> active = new ArrayList<>();
+  private final Consumer<Balancer> burst;
   private boolean over;
-  private long struck;
+  private long injected;
 
   /**
    * @param usual link conditions without faults
-   * @param crowd sends many writes through a balancer
+   * @param burst sends many writes through a balancer
    */
-  public Nemesis(World world, LinkConditions usual, Consumer<Balancer> crowd) {
+  public Nemesis(World world, LinkConditions usual, Consumer<Balancer> burst) {
     this.world = world;
     this.usual = usual;
-    this.crowd = crowd;
+    this.burst = burst;
   }
 
   public void schedule(List<Fault> faults) {
     for (Fault fault : faults) {
-      world
-          .timeline()
-          .at(
-              fault.atMillis() * NANOS_PER_MILLI,
-              () -> {
-                if (!over) {
-                  strike(fault);
-                }
-              });
+      world.timeline().at(fault.atMillis() * NANOS_PER_MILLI, unlessOver(() -> inject(fault)));
     }
   }
 
   /** Ends all faults and injects no more. */
   public void healEverything() {
     over = true;
-    active.clear();
     world.balancers().stream()
         .filter(balancer -> !balancer.hasRightRing())
         .forEach(Balancer::restart);
@@ -64,19 +54,19 @@ public final class Nemesis {
   }
 
   /** The number of injected faults. */
-  public long struck() {
-    return struck;
+  public long injected() {
+    return injected;
   }
 
-  private void strike(Fault fault) {
-    struck++;
+  private void inject(Fault fault) {
+    injected++;
     world.trace().event(0, fault.kind().name(), fault.forMillis(), fault.node(), fault.amount());
     switch (fault.kind()) {
       case POWER_LOSS_OF_ALL -> {
         world.hosts().forEach(host -> host.losePower(false));
         later(fault, () -> world.hosts().forEach(Host::start));
       }
-      case PARTITION -> partition(fault);
+      case PARTITION -> partition(fault, 0);
       case LINK_TROUBLE -> {
         world.network().setConditions(trouble(fault.amount()));
         later(fault, () -> world.network().setConditions(usual));
@@ -97,11 +87,11 @@ public final class Nemesis {
           balancer.restart();
         }
       }
-      default -> strike(fault, victim(fault));
+      default -> inject(fault, victim(fault));
     }
   }
 
-  private void strike(Fault fault, Host host) {
+  private void inject(Fault fault, Host host) {
     switch (fault.kind()) {
       case KILL -> {
         host.kill();
@@ -111,30 +101,31 @@ public final class Nemesis {
         host.losePower(fault.amount() == 1);
         later(fault, host::start);
       }
-      case POWER_CUT_INSIDE -> host.cutPowerAfter(fault.amount());
+      case POWER_CUT_INSIDE -> host.diskFaults().cutPowerAfter(fault.amount());
       case PAUSE -> host.pause(fault.forMillis() * NANOS_PER_MILLI);
       case ISOLATE -> isolate(fault, host, true, true);
       case STRAND -> strand(fault, host);
       case ONE_WAY -> isolate(fault, host, fault.amount() == 0, fault.amount() != 0);
-      case BRIDGE -> bridge(fault, host);
+      case BRIDGE -> partition(fault, host.id());
       case FLAPPING -> flap(fault, host);
       case CONNECTION_BREAK ->
           world.hosts().stream()
               .filter(other -> other != host)
               .forEach(other -> world.breakConnection(host.id(), other.id()));
       case SLOW_DISK -> {
-        host.setSyncNanos(fault.amount() * NANOS_PER_MILLI);
-        later(fault, () -> host.setSyncNanos(0));
+        host.diskFaults().setSyncNanos(fault.amount() * NANOS_PER_MILLI);
+        later(fault, () -> host.diskFaults().setSyncNanos(0));
       }
-      case SYNC_FAILURE -> host.failSyncAfter(fault.amount());
-      case READ_FAILURE -> host.failReadAfter(fault.amount());
+      case SYNC_FAILURE -> host.diskFaults().failSyncAfter(fault.amount());
+      case READ_FAILURE -> host.diskFaults().failReadAfter(fault.amount());
       case DISK_FULL -> {
-        host.setRoom(fault.amount() * 1024L);
-        later(fault, () -> host.setRoom(-1));
+        host.setFreeBytes(fault.amount() * 1024L);
+        later(fault, () -> host.setFreeBytes(-1));
       }
       case WIPE -> damage(fault, host, host::wipe);
-      case BIT_ROT -> damage(fault, host, () -> host.flipBit(world.dice().roll(fault.amount(), 3)));
-      case WALL_JUMP -> host.jumpWallClock(fault.amount() * 1_000L);
+      case BIT_ROT ->
+          damage(fault, host, () -> host.flipBit(world.random().roll(fault.amount(), 3)));
+      case WALL_JUMP -> host.clock().jumpWall(fault.amount() * 1_000L);
       case TRANSFER -> transfer(fault, host);
       case POWER_LOSS_OF_ALL, PARTITION, LINK_TROUBLE, BALANCER_RESTART, MEMBERS ->
           throw new IllegalArgumentException(fault.kind() + " has no single victim");
@@ -145,22 +136,18 @@ public final class Nemesis {
    * Damages the host only if no other replica of its groups is damaged. Flotilla guarantees to
    * recover from one damaged replica per group, not from more.
    */
-  private void damage(Fault fault, Host host, Runnable blow) {
+  private void damage(Fault fault, Host host, Runnable damage) {
     boolean othersAreWhole =
         host.groups().stream()
             .flatMap(group -> world.hostsOf(group).stream())
             .noneMatch(node -> node != host.id() && world.host(node).isImpaired());
-    if (othersAreWhole && areSettled(host)) {
-      blow.run();
+    if (othersAreWhole && host.groups().stream().allMatch(this::isSettled)) {
+      damage.run();
       later(fault, host::start);
     }
   }
 
-  /** Whether every group of the host has a settled membership that all its members know. */
-  private boolean areSettled(Host host) {
-    return host.groups().stream().allMatch(this::isSettled);
-  }
-
+  /** Whether the group has a settled membership that all its members know. */
   private boolean isSettled(int group) {
     Host leader = leader(group);
     ReplicaView view = leader == null ? null : leader.view(group);
@@ -202,16 +189,15 @@ public final class Nemesis {
   }
 
   private void later(Fault fault, Runnable undo) {
-    active.add(undo);
-    world
-        .timeline()
-        .after(
-            fault.forMillis() * NANOS_PER_MILLI,
-            () -> {
-              if (active.remove(undo)) {
-                undo.run();
-              }
-            });
+    world.afterMillis(fault.forMillis(), unlessOver(undo));
+  }
+
+  private Runnable unlessOver(Runnable action) {
+    return () -> {
+      if (!over) {
+        action.run();
+      }
+    };
   }
 
   private void cutFor(Fault fault, int from, int to) {
@@ -226,11 +212,13 @@ public final class Nemesis {
     return endpoints;
   }
 
-  private void partition(Fault fault) {
+  /** Splits the network in two. The node {@code bridge} reaches both sides; 0 = none does. */
+  private void partition(Fault fault, int bridge) {
     List<Integer> endpoints = endpoints();
     for (int i = 0; i < endpoints.size(); i++) {
       for (int j = 0; j < endpoints.size(); j++) {
-        if ((fault.amount() >> i & 1) != (fault.amount() >> j & 1)) {
+        boolean apart = (fault.amount() >> i & 1) != (fault.amount() >> j & 1);
+        if (apart && endpoints.get(i) != bridge && endpoints.get(j) != bridge) {
           cutFor(fault, endpoints.get(i), endpoints.get(j));
         }
       }
@@ -239,7 +227,7 @@ public final class Nemesis {
 
   private void strand(Fault fault, Host host) {
     Balancer companion = world.balancers().get(fault.amount() % world.balancers().size());
-    crowd.accept(companion);
+    burst.accept(companion);
     for (int other : endpoints()) {
       if (other != host.id() && other != companion.id()) {
         for (int end : List.of(host.id(), companion.id())) {
@@ -263,52 +251,29 @@ public final class Nemesis {
     }
   }
 
-  private void bridge(Fault fault, Host bridge) {
-    List<Integer> endpoints = endpoints();
-    for (int i = 0; i < endpoints.size(); i++) {
-      for (int j = 0; j < endpoints.size(); j++) {
-        int from = endpoints.get(i);
-        int to = endpoints.get(j);
-        boolean apart = (fault.amount() >> i & 1) != (fault.amount() >> j & 1);
-        if (apart && from != bridge.id() && to != bridge.id()) {
-          cutFor(fault, from, to);
-        }
-      }
-    }
-  }
-
   private void flap(Fault fault, Host host) {
     int period = Math.max(1, fault.amount());
+    Fault once = new Fault(Fault.Kind.ISOLATE, fault.atMillis(), period, host.id(), 0, 0);
     for (int at = 0; at < fault.forMillis(); at += 2 * period) {
-      world
-          .timeline()
-          .after(
-              at * NANOS_PER_MILLI,
-              () -> {
-                if (!over) {
-                  Fault once =
-                      new Fault(Fault.Kind.ISOLATE, fault.atMillis(), period, host.id(), 0, 0);
-                  isolate(once, host, true, true);
-                }
-              });
+      world.afterMillis(at, unlessOver(() -> isolate(once, host, true, true)));
     }
   }
 
-  private static LinkConditions trouble(int badness) {
+  private static LinkConditions trouble(int severity) {
     return new LinkConditions(
         100_000,
-        200_000L * badness,
-        3_000 * badness,
-        2_000 * badness,
-        500 * badness,
-        3_000 * badness,
-        20_000_000L * badness,
+        200_000L * severity,
+        3_000 * severity,
+        2_000 * severity,
+        500 * severity,
+        3_000 * severity,
+        20_000_000L * severity,
         false);
   }
 
   private void transfer(Fault fault, Host host) {
     if (host.isUp()) {
-      host.assembly()
+      host.runtime()
           .transferLeadership(
               TransferLeadershipRequest.newBuilder()
                   .setGroup(fault.group())

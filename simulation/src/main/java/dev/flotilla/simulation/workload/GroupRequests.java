@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * must be numbered, because an attempt without an answer may have been applied.
  */
 final class GroupRequests {
-  private static final long NANOS_PER_MILLI = 1_000_000L;
 
   /** Without an answer so long after the timeout, the balancer's process has ended. */
   private static final int GRACE_MILLIS = 300;
@@ -52,16 +51,14 @@ final class GroupRequests {
             answered(request, attempts, reply, done);
           }
         });
-    world
-        .timeline()
-        .after(
-            (request.getTimeoutMillis() + GRACE_MILLIS) * NANOS_PER_MILLI,
-            () -> {
-              if (!over[0]) {
-                over[0] = true;
-                again(request, attempts, done);
-              }
-            });
+    world.afterMillis(
+        request.getTimeoutMillis() + GRACE_MILLIS,
+        () -> {
+          if (!over[0]) {
+            over[0] = true;
+            again(request, attempts, done);
+          }
+        });
   }
 
   private int anyNode() {
@@ -80,16 +77,14 @@ final class GroupRequests {
   }
 
   private void again(Request request, int attempts, Consumer<@Nullable Reply> done) {
-    world
-        .timeline()
-        .after(
-            (5 + random.nextInt(100)) * NANOS_PER_MILLI,
-            () -> {
-              if (attempts == 1) {
-                done.accept(null);
-              } else {
-                send(request, attempts - 1, done);
-              }
-            });
+    world.afterMillis(
+        5 + random.nextInt(100),
+        () -> {
+          if (attempts == 1) {
+            done.accept(null);
+          } else {
+            send(request, attempts - 1, done);
+          }
+        });
   }
 }

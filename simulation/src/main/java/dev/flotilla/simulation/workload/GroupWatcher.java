@@ -1,7 +1,6 @@
 package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
@@ -11,9 +10,8 @@ import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.simulation.check.InvariantChecker;
-import dev.flotilla.simulation.check.Mark;
-import dev.flotilla.simulation.check.Marks;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -47,20 +45,19 @@ final class GroupWatcher {
   private static final int LAST_ATTEMPTS = 12;
   private static final long PAUSE_NANOS = 40_000_000L;
 
+  final int group;
   private final World world;
   private final Expectation expected;
-  private final InvariantChecker invariants;
-  private final Marks marks;
   private final GroupRequests requests;
   private final ByteString key;
   private final ByteString rangeEnd;
-  private final boolean awaitsNews;
+  private final boolean longPolls;
 
   /** Whether it has read all there was, and the next read waits for more. */
   private boolean isWaiting;
 
   /** Whether it reads what the leader has, and no longer what any replica has. */
-  private boolean lastLook;
+  private boolean finalRead;
 
   private long position = 1;
 
@@ -71,19 +68,16 @@ final class GroupWatcher {
       World world,
       int group,
       Expectation expected,
-      InvariantChecker invariants,
-      Marks marks,
       SplittableRandom random,
       ByteString key,
       ByteString rangeEnd) {
     this.world = world;
     this.expected = expected;
-    this.invariants = invariants;
-    this.marks = marks;
+    this.group = group;
     this.requests = new GroupRequests(world, group, random.split());
     this.key = key;
     this.rangeEnd = rangeEnd;
-    this.awaitsNews = random.nextBoolean();
+    this.longPolls = random.nextBoolean();
   }
 
   /** The revision that it reads next. */
@@ -92,8 +86,8 @@ final class GroupWatcher {
   }
 
   /** A replica that was removed from the group may lag for ever, so the last read avoids it. */
-  void lastLook() {
-    lastLook = true;
+  void beginFinalRead() {
+    finalRead = true;
   }
 
   void read() {
@@ -110,30 +104,24 @@ final class GroupWatcher {
         Request.newBuilder()
             .setQuery(query.toByteString())
             .setConsistency(
-                lastLook
+                finalRead
                     ? ReadConsistency.READ_CONSISTENCY_LINEARIZABLE
                     : ReadConsistency.READ_CONSISTENCY_STALE)
-            .setMinIndex(isWaiting && !lastLook ? index + 1 : 0)
+            .setMinIndex(isWaiting && !finalRead ? index + 1 : 0)
             .setTimeoutMillis(TIMEOUT_MILLIS)
             .build(),
-        lastLook ? LAST_ATTEMPTS : 1,
+        finalRead ? LAST_ATTEMPTS : 1,
         this::answered);
   }
 
   private void answered(@Nullable Reply reply) {
     if (reply != null) {
-      marks.hitIf(isWaiting, expected.awaited());
-      try {
-        QueryResult result = QueryResult.parseFrom(reply.getResult());
-        check(result);
-        boolean caughtUp = position > result.getRevision();
-        index = caughtUp ? Math.max(index, reply.getIndex()) : index;
-        isWaiting = awaitsNews && caughtUp;
-      } catch (InvalidProtocolBufferException e) {
-        throw new IllegalStateException("what was sent cannot be read", e);
-      } catch (Violation e) {
-        invariants.report(e);
-      }
+      world.marks().hitIf(isWaiting, expected.awaited());
+      QueryResult result = Protobufs.parse(QueryResult.parser(), reply.getResult());
+      world.check(() -> check(result));
+      boolean caughtUp = position > result.getRevision();
+      index = caughtUp ? Math.max(index, reply.getIndex()) : index;
+      isWaiting = longPolls && caughtUp;
     }
     world.timeline().after(PAUSE_NANOS, this::read);
   }
@@ -144,7 +132,7 @@ final class GroupWatcher {
         throw new Violation(
             "only compacted history is refused", "revision " + position + ": " + result);
       }
-      marks.hit(expected.missed());
+      world.marks().hit(expected.missed());
       position = result.getCompactRevision();
       return;
     }

@@ -3,28 +3,29 @@ package dev.flotilla.simulation.workload;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.history.History;
 import dev.flotilla.history.LinearizabilityChecker;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.history.Verdict;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.simulation.check.InvariantChecker;
 import dev.flotilla.simulation.check.KvCommandChecker;
-import dev.flotilla.simulation.check.Mark;
-import dev.flotilla.simulation.check.Marks;
 import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 
 /** Clients of the sharded store, and the history that they record. */
-public final class KvWorkload implements Workload {
-  private static final int LAST_LOOK_WORKERS = 1;
+public final class KvWorkload extends Workload {
+  private static final int FINAL_READERS = 1;
 
   /** The keys that do not expire. */
   private static final ByteString WATCHED = ByteString.copyFromUtf8("key-");
@@ -58,103 +59,78 @@ public final class KvWorkload implements Workload {
     }
   }
 
-  private final World world;
   private final WorkloadPlan plan;
   private final Recorder recorder;
   private final List<SimulatedClient> clients = new ArrayList<>();
-  private final Map<KvCommandChecker, GroupWatcher> watchers = new LinkedHashMap<>();
-  private final Recorder.Worker lastLook;
-  private final Crowd crowd;
-  private int looksLeft;
-  private String looking = "at nothing";
+  private final Map<Integer, KvCommandChecker> checkers;
+  private final Recorder.Worker finalReader;
+  private int finalReadsLeft;
+  private String progress = "at nothing";
 
   /**
    * @param leases whether lease reads are enabled
    */
   public KvWorkload(
-      World world,
-      WorkloadPlan plan,
-      boolean leases,
-      Map<Integer, KvCommandChecker> checkers,
-      InvariantChecker invariants,
-      Marks marks) {
-    this.world = world;
+      World world, WorkloadPlan plan, boolean leases, Map<Integer, KvCommandChecker> checkers) {
+    super(world);
     this.plan = plan;
+    this.checkers = checkers;
     this.recorder =
         new Recorder(
             () -> world.timeline().nowNanos(),
-            new Recorder.Bounds(plan.clients() + LAST_LOOK_WORKERS, 400));
+            new Recorder.Bounds(plan.clients() + FINAL_READERS, 400));
     Operations operations = new Operations(plan, recorder, leases);
-    ReadsCheck reads = new ReadsCheck(invariants::report);
+    ReadsCheck reads = new ReadsCheck(world::report);
     for (int i = 0; i < plan.clients(); i++) {
       clients.add(
           new SimulatedClient(
-              world,
-              marks,
-              plan,
-              operations,
-              recorder.worker(),
-              reads,
-              new SplittableRandom(world.dice().roll(9_000 + i, 0))));
+              world, plan, operations, recorder.worker(), reads, world.randomStream(9_000 + i, 0)));
     }
     checkers.forEach((group, checker) ->
-        watchers.put(
-            checker,
+        watchers.add(
             new GroupWatcher(
                 world,
                 group,
                 new ShardEvents(checker),
-                invariants,
-                marks,
-                new SplittableRandom(world.dice().roll(9_500 + group, 0)),
+                world.randomStream(9_500 + group, 0),
                 WATCHED,
                 KeyInterval.afterPrefix(WATCHED))));
-    this.lastLook = recorder.worker();
-    this.crowd = new Crowd(world);
+    this.finalReader = recorder.worker();
   }
 
   @Override
-  public void start() {
-    clients.forEach(SimulatedClient::start);
-    watchers.values().forEach(GroupWatcher::read);
+  List<SimulatedClient> clients() {
+    return clients;
   }
 
   @Override
-  public void stop() {
-    clients.forEach(SimulatedClient::stop);
+  public void beginFinalRead() {
+    watchers.forEach(GroupWatcher::beginFinalRead);
+    finalReadsLeft = plan.keys();
+    readFrom(0);
   }
 
   @Override
-  public boolean isIdle() {
-    return clients.stream().noneMatch(SimulatedClient::isBusy);
+  public boolean isFinalReadComplete() {
+    return finalReadsLeft == 0 && watchers.stream().allMatch(this::hasCaughtUp);
+  }
+
+  private boolean hasCaughtUp(GroupWatcher watcher) {
+    return watcher.position() > Objects.requireNonNull(checkers.get(watcher.group)).lastChange();
   }
 
   @Override
-  public void lastLook() {
-    watchers.values().forEach(GroupWatcher::lastLook);
-    looksLeft = plan.keys();
-    look(0);
+  public String finalReadProgress() {
+    return progress;
   }
 
-  @Override
-  public boolean hasLooked() {
-    return looksLeft == 0
-        && watchers.entrySet().stream()
-            .allMatch(watched -> watched.getValue().position() > watched.getKey().lastChange());
-  }
-
-  @Override
-  public String whatIsLookedAt() {
-    return looking;
-  }
-
-  private void look(int number) {
+  private void readFrom(int number) {
     if (number >= plan.keys() || recorder.room(Operations.key(number)) <= 0) {
       return;
     }
-    Operations.Drawn drawn = Operations.read(Operations.key(number));
-    Recorder.Pending pending = lastLook.begin(drawn.key(), drawn.action());
-    looking = "%s since %d ns".formatted(drawn.key(), world.timeline().nowNanos());
+    Operations.Drawn drawn = Operations.read(Operations.key(number), Consistency.LINEARIZABLE);
+    Recorder.Pending pending = finalReader.begin(drawn.key(), drawn.action());
+    progress = "%s since %d ns".formatted(drawn.key(), world.timeline().nowNanos());
     world
         .balancers()
         .getFirst()
@@ -162,24 +138,30 @@ public final class KvWorkload implements Workload {
         .execute(drawn.request(), CallOptions.DEFAULT)
         .thenAccept(answer -> {
           if (answer instanceof KvAnswer.Failed) {
-            looking = drawn.key() + ", after " + answer;
+            progress = drawn.key() + ", after " + answer;
             pending.refused();
-            world.timeline().after(400_000_000L, () -> look(number));
+            world.timeline().after(400_000_000L, () -> readFrom(number));
           } else {
             pending.ok(Operations.answer(answer));
-            looksLeft--;
-            look(number + 1);
+            finalReadsLeft--;
+            readFrom(number + 1);
           }
         });
   }
 
   @Override
-  public void crowd(Balancer balancer) {
-    crowd.come(balancer);
+  Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
+    byte[] key = Operations.bytes("crowd-" + random.nextInt(50));
+    int ttlMillis = 500 + random.nextInt(4_000);
+    KvRequest put =
+        new KvRequest.Put(key, Operations.bytes("v " + number), Precondition.NONE, ttlMillis);
+    return () -> {
+      var _ = balancer.router().execute(put, CallOptions.DEFAULT);
+    };
   }
 
   @Override
-  public int judge() {
+  public int checkHistory() {
     History history = recorder.history();
     switch (new LinearizabilityChecker(LinearizabilityChecker.Budget.DEFAULT).check(history)) {
       case Verdict.Linearizable linearizable -> {}

@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.workload;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -10,22 +9,20 @@ import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.simulation.check.InvariantChecker;
-import dev.flotilla.simulation.check.Mark;
-import dev.flotilla.simulation.check.Marks;
-import dev.flotilla.simulation.check.MvccCommandChecker;
 import dev.flotilla.simulation.model.MvccModel;
 import dev.flotilla.simulation.model.RandomMvccRequests;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BiConsumer;
 
 /**
  * A client of one group, with one operation at a time. Results of commands are compared when they
  * are applied; here, what the client was told is compared with what was known before it asked.
  */
-final class MvccClient {
+final class MvccClient extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 700;
   private static final int MAX_ATTEMPTS = 12;
 
@@ -35,72 +32,35 @@ final class MvccClient {
     private long revision;
   }
 
-  private final World world;
-  private final WorkloadPlan plan;
-  private final MvccCommandChecker checker;
-  private final InvariantChecker invariants;
-  private final Marks marks;
+  private final MvccModel model;
   private final Known known;
-  private final SplittableRandom random;
   private final RandomMvccRequests drawn;
   private final GroupRequests requests;
   private final long id;
   private long seq;
-  private int left;
   private int answered;
-  private boolean busy;
-  private boolean stopped;
 
   MvccClient(
       World world,
       int group,
       WorkloadPlan plan,
-      MvccCommandChecker checker,
-      InvariantChecker invariants,
-      Marks marks,
+      MvccModel model,
       Known known,
       SplittableRandom random) {
-    this.world = world;
-    this.plan = plan;
-    this.checker = checker;
-    this.invariants = invariants;
-    this.marks = marks;
+    super(world, plan, random);
+    this.model = model;
     this.known = known;
-    this.random = random;
     this.drawn = new RandomMvccRequests(random.split());
     this.requests = new GroupRequests(world, group, random.split());
     this.id = random.nextLong() | 1;
-    this.left = plan.operations();
-  }
-
-  void think() {
-    long pause = (long) (-Math.log(1 - random.nextDouble()) * plan.thinkMillis() * 1e6);
-    world
-        .timeline()
-        .after(
-            pause,
-            () -> {
-              if (!stopped && left > 0) {
-                left--;
-                busy = true;
-                begin();
-              }
-            });
-  }
-
-  void stop() {
-    stopped = true;
-  }
-
-  boolean isBusy() {
-    return busy;
   }
 
   int answered() {
     return answered;
   }
 
-  private void begin() {
+  @Override
+  void begin() {
     if (random.nextInt(100) < plan.readPercent()) {
       read(drawn.range(known.revision).build(), this::think);
       return;
@@ -114,57 +74,45 @@ final class MvccClient {
             .build();
     send(
         Request.newBuilder().setCommand(command.toByteString()),
-        MAX_ATTEMPTS,
         (reply, before) -> {
-          if (reply != null) {
-            CommandResult result = CommandResult.parseFrom(reply.getResult());
-            if (result.getStatus() != Status.STATUS_SESSION_EXPIRED) {
-              checkFresh(reply, result.getRevision(), before);
-            }
+          CommandResult result = Protobufs.parse(CommandResult.parser(), reply.getResult());
+          if (result.getStatus() != Status.STATUS_SESSION_EXPIRED) {
+            checkFresh(reply, result.getRevision(), before);
           }
-          think();
-        });
+        },
+        this::think);
   }
 
   /** Reads linearizably, until there is an answer or the client has tried often enough. */
   void read(RangeRequest range, Runnable done) {
-    busy = true;
     Query query = Query.newBuilder().setRange(range).build();
     send(
         Request.newBuilder().setQuery(query.toByteString()),
-        MAX_ATTEMPTS,
         (reply, before) -> {
-          if (reply != null) {
-            QueryResult result = QueryResult.parseFrom(reply.getResult());
-            checkFresh(reply, result.getRevision(), before);
-            checkRange(range, result);
-          }
-          done.run();
-        });
+          QueryResult result = Protobufs.parse(QueryResult.parser(), reply.getResult());
+          checkFresh(reply, result.getRevision(), before);
+          checkRange(range, result);
+        },
+        done);
   }
 
-  private interface Answered {
-    void with(@Nullable Reply reply, Known before) throws InvalidProtocolBufferException;
-  }
-
-  private void send(Request.Builder request, int attempts, Answered then) {
+  private void send(Request.Builder request, BiConsumer<Reply, Known> check, Runnable done) {
+    busy = true;
     Known before = new Known();
     before.index = known.index;
     before.revision = known.revision;
     requests.send(
         request.setTimeoutMillis(TIMEOUT_MILLIS).build(),
-        attempts,
+        MAX_ATTEMPTS,
         reply -> {
           busy = false;
-          answered += reply == null ? 0 : 1;
-          marks.hitIf(reply == null, Mark.COMMAND_UNKNOWN);
-          try {
-            then.with(reply, before);
-          } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("what was sent cannot be read", e);
-          } catch (Violation e) {
-            invariants.report(e);
+          if (reply == null) {
+            marks.hit(Mark.COMMAND_UNKNOWN);
+          } else {
+            answered++;
+            world.check(() -> check.accept(reply, before));
           }
+          done.run();
         });
   }
 
@@ -181,7 +129,6 @@ final class MvccClient {
   }
 
   private void checkRange(RangeRequest range, QueryResult result) {
-    MvccModel model = checker.model();
     switch (result.getStatus()) {
       case STATUS_OK -> {
         long revision = range.getRevision() <= 0 ? result.getRevision() : range.getRevision();

@@ -31,13 +31,19 @@ final class Operations {
   /** The distance between numbers that a put writes to counters; increments add far less. */
   private static final long FAR_APART = 1_000_000;
 
-  /**
-   * An operation to execute.
-   *
-   * @param judged whether it is part of the checked history; operations on keys with a time to live
-   *     are not
-   */
-  record Drawn(String key, KvRequest request, Action action, boolean judged, boolean lease) {
+  private static final String EXPIRING = "expiring-";
+
+  /** An operation to execute. */
+  record Drawn(String key, KvRequest request, Action action) {
+    /** Keys with a time to live are not part of the checked history. */
+    boolean isRecorded() {
+      return !key.startsWith(EXPIRING);
+    }
+
+    boolean lease() {
+      return request instanceof KvRequest.Get get && get.consistency() == Consistency.LEASE;
+    }
+
     boolean conditional() {
       return switch (action) {
         case Action.Put put -> !put.condition().equals(Condition.NONE);
@@ -63,13 +69,15 @@ final class Operations {
     return "key-" + number;
   }
 
-  static Drawn read(String key) {
-    return new Drawn(
-        key,
-        new KvRequest.Get(bytes(key), KvRequest.Get.INLINE_BYTES, Consistency.LINEARIZABLE),
-        new Action.Get(),
-        true,
-        false);
+  static Drawn read(String key, Consistency consistency) {
+    KvRequest get = new KvRequest.Get(bytes(key), KvRequest.Get.INLINE_BYTES, consistency);
+    return new Drawn(key, get, new Action.Get());
+  }
+
+  private static Drawn put(
+      String key, String name, byte[] value, Condition condition, int ttlMillis) {
+    KvRequest put = new KvRequest.Put(bytes(key), value, precondition(condition), ttlMillis);
+    return new Drawn(key, put, new Action.Put(name, condition));
   }
 
   /** Null when the drawn keys have no room for more operations. */
@@ -88,15 +96,7 @@ final class Operations {
 
   private Drawn get(String key, SplittableRandom random) {
     boolean lease = leases && random.nextInt(100) < plan.leasePercent();
-    return new Drawn(
-        key,
-        new KvRequest.Get(
-            bytes(key),
-            KvRequest.Get.INLINE_BYTES,
-            lease ? Consistency.LEASE : Consistency.LINEARIZABLE),
-        new Action.Get(),
-        true,
-        lease);
+    return read(key, lease ? Consistency.LEASE : Consistency.LINEARIZABLE);
   }
 
   private Drawn write(String key, SplittableRandom random) {
@@ -105,20 +105,13 @@ final class Operations {
       return new Drawn(
           key,
           new KvRequest.Delete(bytes(key), precondition(condition), values % 2 == 0),
-          new Action.Delete(condition),
-          true,
-          false);
+          new Action.Delete(condition));
     }
     if (isCounter(key)) {
       return count(key, condition, random);
     }
     String value = "v" + ++values;
-    return new Drawn(
-        key,
-        new KvRequest.Put(bytes(key), value(value, random), precondition(condition), 0),
-        new Action.Put(value, condition),
-        true,
-        false);
+    return put(key, value, value(value, random), condition, 0);
   }
 
   private static boolean isCounter(String key) {
@@ -129,21 +122,14 @@ final class Operations {
   private Drawn count(String key, Condition condition, SplittableRandom random) {
     if (!condition.equals(Condition.NONE) || random.nextInt(8) == 0) {
       String value = Long.toString(++values * FAR_APART);
-      return new Drawn(
-          key,
-          new KvRequest.Put(bytes(key), bytes(value), precondition(condition), 0),
-          new Action.Put(value, condition),
-          true,
-          false);
+      return put(key, value, bytes(value), condition, 0);
     }
     long by = random.nextInt(-5, 10);
     long min = random.nextBoolean() ? 0 : Long.MIN_VALUE;
     return new Drawn(
         key,
         new KvRequest.Add(bytes(key), by, min, Long.MAX_VALUE, 0),
-        new Action.Increment(by, min),
-        true,
-        false);
+        new Action.Increment(by, min));
   }
 
   /** The name, a space and padding, so that values differ in size. */
@@ -173,31 +159,18 @@ final class Operations {
   }
 
   private Drawn expiring(SplittableRandom random) {
-    String key = "expiring-" + random.nextInt(20);
+    String key = EXPIRING + random.nextInt(20);
     if (random.nextBoolean()) {
-      return new Drawn(
-          key,
-          new KvRequest.Get(bytes(key), KvRequest.Get.INLINE_BYTES, Consistency.LINEARIZABLE),
-          new Action.Get(),
-          false,
-          false);
+      return read(key, Consistency.LINEARIZABLE);
     }
     String value = "v" + ++values;
     if (values % 4 == 0) {
       return new Drawn(
           key,
           new KvRequest.Touch(bytes(key), Precondition.NONE, 50 + random.nextInt(4_000), true),
-          new Action.Get(),
-          false,
-          false);
+          new Action.Get());
     }
-    return new Drawn(
-        key,
-        new KvRequest.Put(
-            bytes(key), value(value, random), Precondition.NONE, 50 + random.nextInt(4_000)),
-        new Action.Put(value, Condition.NONE),
-        false,
-        false);
+    return put(key, value, value(value, random), Condition.NONE, 50 + random.nextInt(4_000));
   }
 
   /** Remembers the last revision seen, so that conditions on it can hold. */
@@ -210,9 +183,7 @@ final class Operations {
           case KvAnswer.Added added -> added.revision();
           case KvAnswer.OutOfBounds refused -> refused.revision();
           case KvAnswer.Returned returned -> returned.revision();
-          case KvAnswer.Absent absent -> 0;
-          case KvAnswer.Keys keys -> 0;
-          case KvAnswer.Failed failed -> 0;
+          case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
         };
     if (revision > 0) {
       revisions.put(key, revision);
@@ -242,7 +213,7 @@ final class Operations {
     return end < 0 ? text : text.substring(0, end);
   }
 
-  private static byte[] bytes(String text) {
+  static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 }

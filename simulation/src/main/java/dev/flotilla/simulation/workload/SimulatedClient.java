@@ -6,20 +6,18 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.history.Recorder;
-import dev.flotilla.simulation.check.Mark;
-import dev.flotilla.simulation.check.Marks;
 import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client with one operation at a time and pauses between them. A client that numbers its commands
- * itself repeats a command with an unknown outcome, with the same number, through the next
- * balancer.
+ * A client of the sharded store. A client that numbers its commands itself repeats a command with
+ * an unknown outcome, with the same number, through the next balancer.
  */
-final class SimulatedClient {
+final class SimulatedClient extends SequentialClient {
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final long CALL_TIMEOUT_NANOS = 2_000 * NANOS_PER_MILLI;
 
@@ -42,17 +40,12 @@ final class SimulatedClient {
    */
   private static final int MAX_UNACKNOWLEDGED = 5;
 
-  private final World world;
-  private final Marks marks;
-  private final WorkloadPlan plan;
   private final Operations operations;
   private final Recorder.Worker worker;
   private final ReadsCheck reads;
-  private final SplittableRandom random;
   private final boolean numbersItself;
   private final long clientHigh;
   private final long clientLow;
-  private int left;
   private long seq;
 
   /** Commands with lower numbers are over: late copies of them are refused. */
@@ -62,57 +55,25 @@ final class SimulatedClient {
   private long unknownSeq;
 
   private long callNumber;
-  private boolean busy;
-  private boolean stopped;
 
   SimulatedClient(
       World world,
-      Marks marks,
       WorkloadPlan plan,
       Operations operations,
       Recorder.Worker worker,
       ReadsCheck reads,
       SplittableRandom random) {
-    this.world = world;
-    this.marks = marks;
-    this.plan = plan;
+    super(world, plan, random);
     this.operations = operations;
     this.worker = worker;
     this.reads = reads;
-    this.random = random;
     this.numbersItself = random.nextInt(100) < plan.ownIdentityPercent();
     this.clientHigh = random.nextLong();
     this.clientLow = random.nextLong() | 1;
-    this.left = plan.operations();
   }
 
-  void start() {
-    think();
-  }
-
-  void stop() {
-    stopped = true;
-  }
-
-  boolean isBusy() {
-    return busy;
-  }
-
-  private void think() {
-    long pause = (long) (-Math.log(1 - random.nextDouble()) * plan.thinkMillis() * 1e6);
-    world
-        .timeline()
-        .after(
-            pause,
-            () -> {
-              if (!stopped && left > 0) {
-                left--;
-                begin();
-              }
-            });
-  }
-
-  private void begin() {
+  @Override
+  void begin() {
     Operations.Drawn drawn = operations.draw(random);
     if (drawn == null) {
       return;
@@ -127,7 +88,8 @@ final class SimulatedClient {
       seq = reuse ? seq : seq + 1;
       identity = new CallerIdentity(clientHigh, clientLow, seq, Math.min(ackedBelow, seq));
     }
-    Recorder.Pending pending = drawn.judged() ? worker.begin(drawn.key(), drawn.action()) : null;
+    Recorder.Pending pending =
+        drawn.isRecorded() ? worker.begin(drawn.key(), drawn.action()) : null;
     attempt(new Call(drawn, identity, pending, reads.begin(drawn.key())), random.nextInt(1_000), 1);
   }
 

@@ -1,32 +1,63 @@
 package dev.flotilla.simulation.workload;
 
 import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
 
-/** All clients of a run, and what they have to say about it in the end. */
-public interface Workload {
-  void start();
+/** All clients and watchers of a run, and the checks of what they saw. */
+public abstract sealed class Workload permits KvWorkload, MvccWorkload {
+  private static final int MAX_BURST_WRITES = 90;
+
+  final World world;
+  final List<GroupWatcher> watchers = new ArrayList<>();
+  private int bursts;
+
+  Workload(World world) {
+    this.world = world;
+  }
+
+  abstract List<? extends SequentialClient> clients();
+
+  public final void start() {
+    clients().forEach(SequentialClient::think);
+    watchers.forEach(GroupWatcher::read);
+  }
 
   /** Clients finish their current operation and begin no new one. */
-  void stop();
+  public final void stop() {
+    clients().forEach(SequentialClient::stop);
+  }
 
-  boolean isIdle();
-
-  /** Reads everything once more. */
-  void lastLook();
-
-  /** Whether the final read is complete. */
-  boolean hasLooked();
-
-  /** The current final read, for the report of a run that does not finish. */
-  String whatIsLookedAt();
-
-  /** Sends many writes through a balancer for a few seconds. */
-  void crowd(Balancer balancer);
+  public final boolean isIdle() {
+    return clients().stream().noneMatch(client -> client.busy);
+  }
 
   /**
-   * Checks the history.
-   *
-   * @return the number of operations in it
+   * Sends many writes through a balancer for a few seconds, so that the log of a leader that is cut
+   * off grows quickly. They are not part of the checked history.
    */
-  int judge();
+  public final void burst(Balancer balancer) {
+    SplittableRandom random = world.randomStream(8_000, ++bursts);
+    int writes = 1 + random.nextInt(MAX_BURST_WRITES);
+    long everyMillis = 5L + random.nextInt(30);
+    for (int i = 0; i < writes; i++) {
+      world.afterMillis(i * everyMillis, balancer.unlessRestarted(burstWrite(balancer, i, random)));
+    }
+  }
+
+  /** Draws one write of a burst. The result sends it. */
+  abstract Runnable burstWrite(Balancer balancer, int number, SplittableRandom random);
+
+  /** Reads everything once more. */
+  public abstract void beginFinalRead();
+
+  public abstract boolean isFinalReadComplete();
+
+  /** For the report of a run that does not finish. */
+  public abstract String finalReadProgress();
+
+  /** Checks the history and returns the number of operations in it. */
+  public abstract int checkHistory();
 }

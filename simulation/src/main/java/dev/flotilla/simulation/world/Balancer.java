@@ -11,10 +11,8 @@ import dev.flotilla.client.routing.RouterEvents;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -22,19 +20,12 @@ import java.util.function.Consumer;
 public final class Balancer {
   private static final long MEMBERS_EVERY_NANOS = 500_000_000L;
 
-  private static final class Links implements NodeConnections {
-    private final World world;
-    private final Balancer balancer;
-    private final Map<Integer, BalancerLink> links = new TreeMap<>();
-
-    Links(World world, Balancer balancer) {
-      this.world = world;
-      this.balancer = balancer;
-    }
+  private final class Links implements NodeConnections {
+    private final Map<Integer, BalancerLink> byNode = new TreeMap<>();
 
     @Override
     public BalancerLink to(int node) {
-      return links.computeIfAbsent(node, id -> new BalancerLink(world, balancer, id));
+      return byNode.computeIfAbsent(node, _ -> new BalancerLink(world, id, node));
     }
 
     @Override
@@ -43,16 +34,16 @@ public final class Balancer {
         if (!address.equals(Topology.address(node))) {
           throw new Violation(
               "balancers know where the nodes are",
-              "balancer %d looks for n%d at %s".formatted(balancer.id, node, address));
+              "balancer %d looks for n%d at %s".formatted(id, node, address));
         }
         to(node);
       });
-      links.forEach((node, link) -> link.setWanted(addresses.containsKey(node)));
+      byNode.forEach((node, link) -> link.setWanted(addresses.containsKey(node)));
     }
 
     @Override
     public void close() {
-      links.values().forEach(BalancerLink::close);
+      byNode.values().forEach(BalancerLink::close);
     }
   }
 
@@ -67,7 +58,7 @@ public final class Balancer {
     this.world = world;
     this.id = id;
     this.slots = world.topology().slots();
-    this.links = new Links(world, this);
+    this.links = new Links();
     this.router = newRouter();
   }
 
@@ -86,11 +77,7 @@ public final class Balancer {
 
   /** Sends a request to a node; it is answered exactly once, unless this process ends before. */
   public void send(int node, Request.Builder request, Consumer<Reply> onReply) {
-    links.to(node).send(request, request.hasCommand(), onReply);
-  }
-
-  public SlotTable slots() {
-    return slots;
+    links.to(node).send(request, onReply);
   }
 
   /** Kills the process and starts another one, without any state. */
@@ -112,59 +99,64 @@ public final class Balancer {
     slots = newSlots;
     links.close();
     lives++;
-    links = new Links(world, this);
+    world.marks().hitOnce(Mark.BALANCER_RESTARTED);
+    links = new Links();
     router = newRouter();
     world.trace().event(id, "restart", lives, 0, 0);
   }
 
   void connectionLost(int node) {
-    BalancerLink link = links.links.get(node);
+    BalancerLink link = links.byNode.get(node);
     if (link != null) {
       link.reset();
     }
   }
 
+  /** Wraps a task of the current process, so that it does nothing once that has ended. */
+  public Runnable unlessRestarted(Runnable task) {
+    int life = lives;
+    return () -> {
+      if (life == lives) {
+        task.run();
+      }
+    };
+  }
+
+  private GroupView initialView(int group) {
+    List<GroupView.Member> members =
+        world.topology().members(group).stream()
+            .map(node -> new GroupView.Member(node, Topology.address(node)))
+            .toList();
+    return new GroupView(group, "g" + group, GroupKind.KV, members);
+  }
+
   private Router newRouter() {
     int life = lives;
-    List<GroupView> groups = new ArrayList<>();
-    world
-        .topology()
-        .groups()
-        .forEach((group, members) ->
-            groups.add(
-                new GroupView(
-                    group,
-                    "g" + group,
-                    GroupKind.KV,
-                    members.stream()
-                        .map(node -> new GroupView.Member(node, Topology.address(node)))
-                        .toList())));
+    Timeline timeline = world.timeline();
     Router made =
         new Router(
             slots,
-            groups,
+            world.topology().groups().keySet().stream().map(this::initialView).toList(),
             links,
             new RouterEnvironment(
-                () -> world.timeline().nowNanos(),
+                timeline::nowNanos,
                 (delayNanos, task) -> {
                   boolean[] cancelled = new boolean[1];
-                  world
-                      .timeline()
-                      .after(
-                          delayNanos,
-                          () -> {
-                            if (!cancelled[0] && life == lives) {
-                              task.run();
-                            }
-                          });
+                  timeline.after(
+                      delayNanos,
+                      () -> {
+                        if (!cancelled[0] && life == lives) {
+                          task.run();
+                        }
+                      });
                   return () -> cancelled[0] = true;
                 },
-                new SplittableRandom(world.dice().roll(id, life))),
+                world.randomStream(id, life)),
             RouterOptions.defaults(),
             new RouterEvents() {
               @Override
               public void retried(int group, RetryReason reason) {
-                world.observer().retried();
+                world.marks().hit(Mark.RETRIED);
               }
             });
     followMembers(made, life);

@@ -1,7 +1,6 @@
 package dev.flotilla.simulation.world;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -22,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * certainly did not arrive.
  */
 final class BalancerLink implements NodeChannel {
-  private static final long NANOS_PER_MILLI = 1_000_000;
 
   /** Time until a refused connection is noticed. */
   private static final long REFUSAL_NANOS = 400_000;
@@ -30,7 +28,7 @@ final class BalancerLink implements NodeChannel {
   private record Pending(int group, boolean command, Consumer<Reply> onReply) {}
 
   private final World world;
-  private final Balancer balancer;
+  private final int balancer;
   private final int node;
   private final TreeMap<Long, Pending> pending = new TreeMap<>();
   private long lastId;
@@ -38,7 +36,7 @@ final class BalancerLink implements NodeChannel {
   private boolean closed;
   private boolean wanted;
 
-  BalancerLink(World world, Balancer balancer, int node) {
+  BalancerLink(World world, int balancer, int node) {
     this.world = world;
     this.balancer = balancer;
     this.node = node;
@@ -48,7 +46,6 @@ final class BalancerLink implements NodeChannel {
   public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
     send(
         Request.newBuilder().setGroup(group).setCommand(command).setTimeoutMillis(timeoutMillis),
-        true,
         onReply);
   }
 
@@ -67,7 +64,6 @@ final class BalancerLink implements NodeChannel {
             .setConsistency(consistency)
             .setMinIndex(minIndex)
             .setTimeoutMillis(timeoutMillis),
-        false,
         onReply);
   }
 
@@ -76,31 +72,30 @@ final class BalancerLink implements NodeChannel {
     wanted = now;
   }
 
-  void send(Request.Builder request, boolean command, Consumer<Reply> onReply) {
+  void send(Request.Builder request, Consumer<Reply> onReply) {
     if (!wanted) {
       onReply.accept(unanswered(ErrorCode.ERROR_CODE_UNAVAILABLE, false));
       return;
     }
+    boolean command = request.hasCommand();
     long id = ++lastId;
     int sentOn = connection;
     pending.put(id, new Pending(request.getGroup(), command, onReply));
-    byte[] bytes =
+    ByteString bytes =
         RequestBatch.newBuilder()
             .setClusterId(World.CLUSTER)
             .addRequests(request.setId(id))
             .build()
-            .toByteArray();
-    world
-        .timeline()
-        .after(
-            request.getTimeoutMillis() * NANOS_PER_MILLI,
-            () -> answer(id, unanswered(ErrorCode.ERROR_CODE_TIMEOUT, command)));
+            .toByteString();
+    world.afterMillis(
+        request.getTimeoutMillis(),
+        () -> answer(id, unanswered(ErrorCode.ERROR_CODE_TIMEOUT, command)));
     world
         .network()
-        .sendConnected(balancer.id(), node, () -> arrive(bytes, id, sentOn), () -> reset(sentOn));
+        .sendConnected(balancer, node, () -> arrive(bytes, id, sentOn), () -> reset(sentOn));
   }
 
-  private void arrive(byte[] bytes, long id, int sentOn) {
+  private void arrive(ByteString bytes, long id, int sentOn) {
     if (sentOn != connection || closed) {
       return;
     }
@@ -113,14 +108,8 @@ final class BalancerLink implements NodeChannel {
               REFUSAL_NANOS, () -> answer(id, unanswered(ErrorCode.ERROR_CODE_UNAVAILABLE, false)));
       return;
     }
-    try {
-      RequestBatch batch = RequestBatch.parseFrom(bytes);
-      Request request = batch.getRequests(0);
-      Way way = new Way(host, host.lives(), sentOn, request);
-      host.submit(way, batch);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("what was sent cannot be read", e);
-    }
+    RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
+    host.runtime().submit(new ReplyChannel(host, sentOn, batch.getRequests(0)), batch);
   }
 
   /** The connection is lost. Requests that were sent on it may have arrived or not. */
@@ -160,16 +149,16 @@ final class BalancerLink implements NodeChannel {
     Pending waiting = pending.remove(id);
     if (waiting != null && !closed) {
       if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {
-        world.observer().declined(reply.getError(), reply.getOutcome());
+        world.observer().declined(reply.getError());
       } else if (waiting.command()) {
-        world.observer().acknowledged(waiting.group(), reply.getIndex());
+        world.check(() -> world.observer().acknowledged(waiting.group(), reply.getIndex()));
       }
       waiting.onReply().accept(reply);
     }
   }
 
   /** Returns replies on one connection, from one process of the node. */
-  private final class Way implements ClientChannel {
+  private final class ReplyChannel implements ClientChannel {
     private final Host host;
     private final int life;
     private final int sentOn;
@@ -180,9 +169,9 @@ final class BalancerLink implements NodeChannel {
 
     private ReplyBatch.Builder gathered = ReplyBatch.newBuilder();
 
-    Way(Host host, int life, int sentOn, Request request) {
+    ReplyChannel(Host host, int sentOn, Request request) {
       this.host = host;
-      this.life = life;
+      this.life = host.lives();
       this.sentOn = sentOn;
       this.group = request.getGroup();
       boolean fresh =
@@ -192,8 +181,9 @@ final class BalancerLink implements NodeChannel {
 
     @Override
     public void reply(Reply reply) {
-      if (reply.getOutcome() == Outcome.OUTCOME_APPLIED && arrival != null) {
-        world.observer().answersRead(host, group, arrival);
+      RunObserver.ReadArrival read = arrival;
+      if (reply.getOutcome() == Outcome.OUTCOME_APPLIED && read != null) {
+        world.check(() -> world.observer().answersRead(host, group, read));
       }
       gathered.addReplies(reply);
     }
@@ -205,25 +195,21 @@ final class BalancerLink implements NodeChannel {
       if (batch.getRepliesCount() == 0 || !host.isLiving(life)) {
         return;
       }
-      byte[] bytes = batch.toByteArray();
+      ByteString bytes = batch.toByteString();
       host.afterWaiting(
           life,
           () ->
               world
                   .network()
-                  .sendConnected(node, balancer.id(), () -> back(bytes), () -> reset(sentOn)));
+                  .sendConnected(node, balancer, () -> back(bytes), () -> reset(sentOn)));
     }
 
-    private void back(byte[] bytes) {
+    private void back(ByteString bytes) {
       if (sentOn != connection || closed) {
         return;
       }
-      try {
-        for (Reply reply : ReplyBatch.parseFrom(bytes).getRepliesList()) {
-          answer(reply.getId(), reply);
-        }
-      } catch (InvalidProtocolBufferException e) {
-        throw new IllegalStateException("what was sent cannot be read", e);
+      for (Reply reply : Protobufs.parse(ReplyBatch.parser(), bytes).getRepliesList()) {
+        answer(reply.getId(), reply);
       }
     }
   }

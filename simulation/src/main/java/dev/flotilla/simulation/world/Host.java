@@ -3,8 +3,6 @@ package dev.flotilla.simulation.world;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.Members;
-import dev.flotilla.proto.client.v1.RequestBatch;
-import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
@@ -32,14 +30,8 @@ public final class Host {
   public static final String LOOP = "loop";
 
   /** One node process. */
-  private record Life(
-      int number,
-      NodeRuntime assembly,
-      NodePort port,
-      TreeMap<Integer, StateMachine> machines,
-      SimulatedAgent loop,
-      SimulatedAgent applier,
-      SimulatedAgent snapshots) {}
+  private record NodeProcess(
+      int number, NodeRuntime runtime, NodePort port, List<SimulatedAgent> agents) {}
 
   /** Why a process ended by itself. */
   public record Exit(int code, String reason) {}
@@ -49,13 +41,14 @@ public final class Host {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDisk diskFaults = new HostDisk(this);
   private final HostClock clock;
-  private @Nullable Life life;
+  private final Map<Integer, StateMachine> machines = new TreeMap<>();
+  private @Nullable NodeProcess life;
   private int lives;
   private long pausedUntilNanos;
   private @Nullable Exit exit;
   private boolean powerCut;
   private boolean storageFailed;
-  private boolean roomLimited;
+  private boolean spaceLimited;
   private boolean impaired;
 
   private boolean lostDisk;
@@ -80,8 +73,12 @@ public final class Host {
     return life != null;
   }
 
-  public long nanoTime() {
-    return clock.nanoTime();
+  public HostClock clock() {
+    return clock;
+  }
+
+  public HostDisk diskFaults() {
+    return diskFaults;
   }
 
   /** The number of starts of the node. */
@@ -95,18 +92,25 @@ public final class Host {
 
   /** The current state of a replica; null when the node is down. */
   public @Nullable ReplicaView view(int group) {
-    return life == null ? null : life.assembly().loop().view(group);
+    return life == null ? null : life.runtime().loop().view(group);
   }
 
   public @Nullable StateMachine machine(int group) {
-    return life == null ? null : life.machines().get(group);
+    return life == null ? null : machines.get(group);
   }
 
-  public NodeRuntime assembly() {
+  /** Puts a state machine that the node has opened under observation. */
+  public StateMachine watch(int group, StateMachine machine) {
+    StateMachine watched = world.observer().watched(this, group, machine);
+    machines.put(group, watched);
+    return watched;
+  }
+
+  public NodeRuntime runtime() {
     if (life == null) {
       throw new IllegalStateException("node " + id + " is down");
     }
-    return life.assembly();
+    return life.runtime();
   }
 
   /** Why the last process ended, if it ended by itself; else null. */
@@ -115,8 +119,8 @@ public final class Host {
   }
 
   /** Whether disk faults explain a failure of this process or of its start. */
-  public boolean storageExcuse() {
-    return storageFailed || roomLimited;
+  public boolean hasStorageFault() {
+    return storageFailed || spaceLimited;
   }
 
   /**
@@ -148,13 +152,9 @@ public final class Host {
     return pausedUntilNanos;
   }
 
-  long waitedNanos() {
-    return clock.waitedNanos();
-  }
-
   /** Runs the action when this process has finished waiting for its disk, if it still runs then. */
   void afterWaiting(int number, Runnable action) {
-    long waited = waitedNanos();
+    long waited = clock.waitedNanos();
     if (waited == 0) {
       action.run();
       return;
@@ -170,16 +170,6 @@ public final class Host {
             });
   }
 
-  void waitInside(long nanos) {
-    clock.waitInside(nanos);
-  }
-
-  long takeWaitedNanos() {
-    long waited = clock.waitedNanos();
-    clock.endOfPass();
-    return waited;
-  }
-
   boolean isLiving(int number) {
     return life != null && life.number() == number && !powerCut;
   }
@@ -188,17 +178,11 @@ public final class Host {
     return life == null ? null : life.port().receiver();
   }
 
-  void submit(ClientChannel channel, RequestBatch batch) {
-    if (life != null) {
-      life.assembly().submit(channel, batch);
-    }
-  }
-
   /** Passes on the members of all groups that this node leads, as it writes them to meta. */
   void tellMembers(BiConsumer<Integer, Members> listener) {
     if (life != null) {
       var _ =
-          life.assembly()
+          life.runtime()
               .status(false)
               .thenAccept(status -> {
                 for (ReplicaStatus replica : status.getReplicasList()) {
@@ -215,40 +199,11 @@ public final class Host {
     pausedUntilNanos = Math.max(pausedUntilNanos, world.timeline().nowNanos() + nanos);
   }
 
-  public void jumpWallClock(long millis) {
-    clock.jumpWall(millis);
-  }
-
-  /** An upper bound for all times that this machine's wall clock has shown. */
-  public long latestWallMillis() {
-    return clock.latestWallMillis();
-  }
-
-  public boolean isDiskSlow() {
-    return diskFaults.isSlow();
-  }
-
-  public void setSyncNanos(long nanos) {
-    diskFaults.setSyncNanos(nanos);
-  }
-
-  public void cutPowerAfter(int operations) {
-    diskFaults.cutPowerAfter(operations);
-  }
-
-  public void failSyncAfter(int syncs) {
-    diskFaults.failSyncAfter(syncs);
-  }
-
-  public void failReadAfter(int reads) {
-    diskFaults.failReadAfter(reads);
-  }
-
   /** Limits the free space of the disk; negative = unlimited. */
-  public void setRoom(long bytes) {
+  public void setFreeBytes(long bytes) {
     disk.setQuotaBytes(Long.MAX_VALUE);
-    roomLimited = bytes >= 0;
-    if (roomLimited) {
+    spaceLimited = bytes >= 0;
+    if (spaceLimited) {
       long used = Long.MAX_VALUE - disk.usableBytes();
       disk.setQuotaBytes(used + bytes);
     }
@@ -257,14 +212,12 @@ public final class Host {
   /** Ends all faults, and starts the node if it is down. */
   public void heal() {
     diskFaults.heal();
-    setRoom(-1);
+    setFreeBytes(-1);
     pausedUntilNanos = Math.min(pausedUntilNanos, world.timeline().nowNanos());
     if (life == null) {
       start();
     } else {
-      life.loop().wake();
-      life.applier().wake();
-      life.snapshots().wake();
+      life.agents().forEach(SimulatedAgent::wake);
     }
   }
 
@@ -278,15 +231,15 @@ public final class Host {
     storageFailed = false;
     exit = null;
     NodePort port = new NodePort(world, this, number);
-    TreeMap<Integer, StateMachine> machines = new TreeMap<>();
-    NodeRuntime assembly;
+    machines.clear();
+    NodeRuntime runtime;
     try {
-      assembly =
+      runtime =
           NodeRecovery.recover(
               world.settings().nodeOptions(id),
               new NodeEnvironment(
-                  clock, disk, port, new SeededStreams(world.dice().roll(id, number) ^ lives)),
-              world.settings().replicas(this, machines),
+                  clock, disk, port, new SeededStreams(world.random().roll(id, number) ^ lives)),
+              world.settings().replicas(this),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
     } catch (HostDisk.PowerCut e) {
@@ -298,29 +251,28 @@ public final class Host {
       clock.endOfPass();
       world.observer().ended(this, "could not start: " + e);
       disk.kill();
-      if (impaired && !storageExcuse()) {
+      if (impaired && !hasStorageFault()) {
         wipe(); // as the operator is advised to do
       }
       startLater();
       return;
     }
-    long from = world.timeline().nowNanos() + takeWaitedNanos();
-    SimulatedAgent loop = new SimulatedAgent(this, LOOP, id * 10L + 1, from, assembly.loop()::pass);
+    long from = world.timeline().nowNanos() + clock.endOfPass();
+    SimulatedAgent loop = new SimulatedAgent(this, LOOP, id * 10L + 1, from, runtime.loop()::pass);
     SimulatedAgent applier =
-        new SimulatedAgent(this, "applier", id * 10L + 2, from, assembly.applier()::pass);
+        new SimulatedAgent(this, "applier", id * 10L + 2, from, runtime.applier()::pass);
     SimulatedAgent snapshots =
-        new SimulatedAgent(this, "snapshots", id * 10L + 3, from, assembly.snapshots()::pass);
-    assembly.loop().onEvents(loop::wake);
-    assembly.applier().onWork(applier::wake);
-    assembly.snapshots().onWork(snapshots::wake);
-    life = new Life(number, assembly, port, machines, loop, applier, snapshots);
+        new SimulatedAgent(this, "snapshots", id * 10L + 3, from, runtime.snapshots()::pass);
+    runtime.loop().onEvents(loop::wake);
+    runtime.applier().onWork(applier::wake);
+    runtime.snapshots().onWork(snapshots::wake);
+    List<SimulatedAgent> agents = List.of(loop, applier, snapshots);
+    life = new NodeProcess(number, runtime, port, agents);
     world.trace().event(id, "start", number, 0, 0);
-    look(() -> world.observer().started(this));
-    port.start(assembly.receiver());
+    inspect(() -> world.observer().started(this));
+    port.start(runtime.receiver());
     world.connected(this);
-    loop.wake();
-    applier.wake();
-    snapshots.wake();
+    agents.forEach(SimulatedAgent::wake);
   }
 
   private void startLater() {
@@ -346,10 +298,10 @@ public final class Host {
   /** Kills the process and deletes all data of the machine. */
   public void wipe() {
     kill();
-    setRoom(-1);
+    setFreeBytes(-1);
     impaired = true;
     lostDisk = true;
-    look(this::deleteEverything);
+    inspect(this::deleteEverything);
     world.trace().event(id, "wipe", 0, 0, 0);
   }
 
@@ -372,9 +324,9 @@ public final class Host {
   public void flipBit(long roll) {
     // Without a later record that proves them durable, damaged records at the end of a log look
     // like a torn write.
-    boolean sealed = life != null && life.assembly().loop().isLogSealed();
+    boolean sealed = life != null && life.runtime().loop().isLogSealed();
     kill();
-    look(this::writeEverythingBack);
+    inspect(this::writeEverythingBack);
     List<Map.Entry<String, Long>> files =
         disk.files().entrySet().stream()
             .filter(file -> file.getValue() > 0)
@@ -411,7 +363,7 @@ public final class Host {
   }
 
   private void crashDisk() {
-    SplittableRandom random = new SplittableRandom(world.dice().roll(id * 1_000L + 7, lives));
+    SplittableRandom random = world.randomStream(id * 1_000L + 7, lives);
     disk.setTearWholeSectors(random.nextBoolean());
     disk.crash(random);
   }
@@ -422,21 +374,21 @@ public final class Host {
   }
 
   private void end(String how, boolean noticed) {
-    Life ending = life;
+    NodeProcess ending = life;
     if (ending == null) {
       return;
     }
     life = null;
-    ending.loop().end();
-    ending.applier().end();
-    ending.snapshots().end();
+    ending.agents().forEach(SimulatedAgent::end);
     world.trace().event(id, how, ending.number(), 0, 0);
     world.observer().ended(this, how);
-    world.disconnected(this, noticed);
+    if (noticed) {
+      world.disconnected(this);
+    }
   }
 
   /** Runs a pass of an agent and checks the result. */
-  long pass(String duty, LongSupplier pass) {
+  long pass(String agent, LongSupplier pass) {
     long delay;
     try {
       delay = pass.getAsLong();
@@ -456,17 +408,17 @@ public final class Host {
       startLater();
       return Long.MAX_VALUE;
     }
-    look(() -> world.observer().passed(this, duty));
+    inspect(() -> world.observer().passed(this, agent));
     return delay;
   }
 
-  /** Lets a check read the disk without faults. */
-  public void look(Runnable check) {
-    diskFaults.looking(true);
+  /** Runs a check, or the simulator's own work on the disk, without disk faults. */
+  void inspect(Runnable check) {
+    diskFaults.setSuspended(true);
     try {
-      check.run();
+      world.check(check);
     } finally {
-      diskFaults.looking(false);
+      diskFaults.setSuspended(false);
     }
   }
 }

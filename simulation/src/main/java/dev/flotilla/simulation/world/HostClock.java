@@ -6,7 +6,7 @@ import dev.flotilla.raft.env.Clock;
  * The clocks of one machine. The monotonic clock runs at its own rate; faults set the wall clock. A
  * slow disk operation advances both within the pass that waits for it.
  */
-final class HostClock implements Clock {
+public final class HostClock implements Clock {
   private static final long PER_MILLION = 1_000_000L;
 
   /** 2030-01-01, in milliseconds. */
@@ -38,7 +38,7 @@ final class HostClock implements Clock {
         + (timeline.nowNanos() + waitedNanos) / PER_MILLION;
   }
 
-  void jumpWall(long millis) {
+  public void jumpWall(long millis) {
     wallOffsetMillis += millis;
     maxWallOffsetMillis = Math.max(maxWallOffsetMillis, wallOffsetMillis);
   }
@@ -47,7 +47,7 @@ final class HostClock implements Clock {
    * An upper bound for all times that this wall clock has shown: the time with its largest offset
    * so far.
    */
-  long latestWallMillis() {
+  public long latestWallMillis() {
     return WALL_ORIGIN_MILLIS + maxWallOffsetMillis + timeline.nowNanos() / PER_MILLION;
   }
 
@@ -60,7 +60,10 @@ final class HostClock implements Clock {
     return waitedNanos;
   }
 
-  void endOfPass() {
+  /** Returns how long the pass has waited. */
+  long endOfPass() {
+    long waited = waitedNanos;
     waitedNanos = 0;
+    return waited;
   }
 }

@@ -5,7 +5,7 @@ import dev.flotilla.raft.env.SimulatedDisk.Operation;
 import java.io.IOException;
 
 /** The faults of a host's disk. They are disabled while a check reads the disk. */
-final class HostDisk implements SimulatedDisk.Faults {
+public final class HostDisk implements SimulatedDisk.Faults {
   /**
    * The power was cut within a pass. An Error, so that the node does not handle it as an exception
    * of its own.
@@ -29,30 +29,30 @@ final class HostDisk implements SimulatedDisk.Faults {
   private int operationsToPowerCut;
   private int syncsToFailure;
   private int readsToFailure;
-  private boolean looking;
+  private boolean suspended;
 
   HostDisk(Host host) {
     this.host = host;
   }
 
-  void setSyncNanos(long nanos) {
+  public void setSyncNanos(long nanos) {
     syncNanos = nanos;
   }
 
-  boolean isSlow() {
+  public boolean isSlow() {
     return syncNanos > 0;
   }
 
   /** Cuts the power before the n-th next write, sync, rename or delete; 0 = never. */
-  void cutPowerAfter(int operations) {
+  public void cutPowerAfter(int operations) {
     operationsToPowerCut = operations;
   }
 
-  void failSyncAfter(int syncs) {
+  public void failSyncAfter(int syncs) {
     syncsToFailure = syncs;
   }
 
-  void failReadAfter(int reads) {
+  public void failReadAfter(int reads) {
     readsToFailure = reads;
   }
 
@@ -63,21 +63,21 @@ final class HostDisk implements SimulatedDisk.Faults {
     readsToFailure = 0;
   }
 
-  void looking(boolean now) {
-    looking = now;
+  void setSuspended(boolean now) {
+    suspended = now;
   }
 
   @Override
   public void before(Operation operation, String path) throws IOException {
-    if (looking) {
+    if (suspended) {
       return;
     }
     switch (operation) {
       case WRITE, TRUNCATE, RENAME, DELETE, SYNC_DIRECTORY, CREATE -> maybeCutPower();
       case SYNC -> {
         maybeCutPower();
-        if (syncNanos > 0 && host.waitedNanos() < MAX_WAIT_NANOS) {
-          host.waitInside(syncNanos);
+        if (syncNanos > 0 && host.clock().waitedNanos() < MAX_WAIT_NANOS) {
+          host.clock().waitInside(syncNanos);
         }
         if (syncsToFailure > 0 && --syncsToFailure == 0) {
           host.storageFailed();

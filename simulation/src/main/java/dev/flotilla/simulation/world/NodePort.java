@@ -1,10 +1,11 @@
 package dev.flotilla.simulation.world;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.ByteString;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.simulation.world.SimulatedNetwork.StreamKind;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The transport of one node process. Messages are serialized, so that nodes share no objects. */
@@ -35,22 +36,26 @@ final class NodePort implements Transport {
     if (!host.isLiving(life)) {
       return;
     }
-    host.look(() -> world.observer().sending(host, toNode, batch));
-    byte[] bytes = batch.toByteArray();
+    host.inspect(() -> world.observer().sending(host, batch));
+    ByteString bytes = batch.toByteString();
     send(
         toNode,
         StreamKind.RAFT,
-        () -> {
-          Receiver target = world.host(toNode).receiver();
-          if (target != null) {
-            MessageBatch arrived = parsed(MessageBatch.parser(), bytes);
-            world.observer().arriving(world.host(toNode), arrived);
-            target.onMessages(host.id(), arrived);
-          }
+        target -> {
+          MessageBatch arrived = Protobufs.parse(MessageBatch.parser(), bytes);
+          world.observer().arriving(world.host(toNode), arrived);
+          target.onMessages(host.id(), arrived);
         });
   }
 
-  private void send(int toNode, StreamKind kind, Runnable delivery) {
+  private void send(int toNode, StreamKind kind, Consumer<Receiver> onArrival) {
+    Runnable delivery =
+        () -> {
+          Receiver target = world.host(toNode).receiver();
+          if (target != null) {
+            onArrival.accept(target);
+          }
+        };
     host.afterWaiting(life, () -> world.network().send(host.id(), toNode, kind, delivery));
   }
 
@@ -59,26 +64,13 @@ final class NodePort implements Transport {
     if (!host.isLiving(life)) {
       return false;
     }
-    world.observer().sendingBulk(host, toNode, message);
-    byte[] bytes = message.toByteArray();
+    world.check(() -> world.observer().sendingBulk(host, toNode, message));
+    ByteString bytes = message.toByteString();
     send(
         toNode,
         StreamKind.BULK,
-        () -> {
-          Receiver target = world.host(toNode).receiver();
-          if (target != null) {
-            target.onBulk(host.id(), parsed(BulkMessage.parser(), bytes));
-          }
-        });
+        target -> target.onBulk(host.id(), Protobufs.parse(BulkMessage.parser(), bytes)));
     return true;
-  }
-
-  private static <T> T parsed(com.google.protobuf.Parser<T> parser, byte[] bytes) {
-    try {
-      return parser.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("what was sent cannot be read", e);
-    }
   }
 
   @Override

@@ -1,7 +1,6 @@
 package dev.flotilla.simulation.world;
 
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.fsm.StateMachine;
@@ -14,16 +13,14 @@ public interface RunObserver {
   void ended(Host host, String how);
 
   /** A pass of one of the node's agents has ended. */
-  void passed(Host host, String duty);
+  void passed(Host host, String agent);
 
-  void sending(Host host, int toNode, MessageBatch batch);
+  void sending(Host host, MessageBatch batch);
 
   void arriving(Host host, MessageBatch batch);
 
   /** A node sends a message of a snapshot transfer. */
   void sendingBulk(Host host, int toNode, BulkMessage message);
-
-  void membersChanged(boolean done);
 
   /**
    * The state when a lease or linearizable read arrived at a node.
@@ -42,15 +39,13 @@ public interface RunObserver {
   /** A node answers a lease or linearizable read. */
   void answersRead(Host host, int group, ReadArrival arrival);
 
-  void retried();
-
   /**
    * A balancer receives the acknowledgement of a command, applied with the entry at {@code index}.
    */
   void acknowledged(int group, long index);
 
   /** A balancer receives a refusal, or an unknown outcome. */
-  void declined(ErrorCode error, Outcome outcome);
+  void declined(ErrorCode error);
 
   /** Wraps a state machine to check its calls. */
   StateMachine watched(Host host, int group, StateMachine machine);

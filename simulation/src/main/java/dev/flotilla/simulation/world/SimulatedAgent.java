@@ -34,10 +34,10 @@ final class SimulatedAgent {
 
   /** Schedules a pass after a random delay, as an operating system would. */
   void wake() {
-    long roll = host.world().dice().roll(purpose, wakes++);
+    long roll = host.world().random().roll(purpose, wakes++);
     schedule(
         host.world().timeline().nowNanos()
-            + DeterministicRandom.below(roll, host.world().hiccupNanos()));
+            + DeterministicRandom.below(roll, host.world().settings().hiccupNanos()));
   }
 
   void end() {
@@ -65,7 +65,7 @@ final class SimulatedAgent {
       return;
     }
     long delay = host.pass(name, pass);
-    long waited = host.takeWaitedNanos();
+    long waited = host.clock().endOfPass();
     busyUntilNanos = now + waited + PASS_NANOS;
     if (delay != Long.MAX_VALUE) {
       schedule(delay > Long.MAX_VALUE - now ? Long.MAX_VALUE - 1 : now + waited + delay);

@@ -25,27 +25,21 @@ public final class SimulatedNetwork {
   }
 
   private final Timeline timeline;
-  private final DeterministicRandom dice;
+  private final DeterministicRandom random;
   private final Map<Long, LinkState> links = new HashMap<>();
   private final TreeSet<Long> cuts = new TreeSet<>();
-  private LinkConditions conditions;
+  private final Marks marks;
+  private LinkConditions conditions = LinkConditions.CALM;
   private boolean healed;
-  private long lost;
-  private long repeated;
-  private long replayed;
 
-  SimulatedNetwork(Timeline timeline, DeterministicRandom dice, LinkConditions conditions) {
+  SimulatedNetwork(Timeline timeline, DeterministicRandom random, Marks marks) {
     this.timeline = timeline;
-    this.dice = dice;
-    this.conditions = conditions;
+    this.random = random;
+    this.marks = marks;
   }
 
   public void setConditions(LinkConditions conditions) {
     this.conditions = conditions;
-  }
-
-  public LinkConditions conditions() {
-    return conditions;
   }
 
   /** Drops all messages in one direction until {@link #join}, including those in flight. */
@@ -68,35 +62,23 @@ public final class SimulatedNetwork {
     return cuts.contains(pair(from, to));
   }
 
-  public long lost() {
-    return lost;
-  }
-
-  public long repeated() {
-    return repeated;
-  }
-
-  public long replayed() {
-    return replayed;
-  }
-
   /** Sends a message that may be lost, repeated or delayed. */
   void send(int from, int to, StreamKind kind, Runnable delivery) {
     LinkState link = link(from, to, kind);
     long roll = roll(from, to, kind, link);
     if (hits(roll, conditions.lossPerMillion())) {
-      lost++;
+      marks.hitOnce(Mark.MESSAGE_LOST);
       return;
     }
     deliver(from, to, link, roll, delivery);
     roll = DeterministicRandom.again(roll);
     if (hits(roll, conditions.repeatPerMillion())) {
-      repeated++;
+      marks.hitOnce(Mark.MESSAGE_REPEATED);
       deliver(from, to, link, DeterministicRandom.again(roll), delivery);
     }
     roll = DeterministicRandom.again(roll);
     if (hits(roll, conditions.replayPerMillion())) {
-      replayed++;
+      marks.hitOnce(Mark.OLD_MESSAGE_REPLAYED);
       timeline.after(
           DeterministicRandom.below(DeterministicRandom.again(roll), MAX_REPLAY_NANOS),
           () -> {
@@ -121,7 +103,7 @@ public final class SimulatedNetwork {
     link.lastArrivalNanos = at;
     timeline.at(at, () -> arrive(from, to, delivery));
     if (hits(roll, conditions.lossPerMillion())) {
-      lost++;
+      marks.hitOnce(Mark.MESSAGE_LOST);
       timeline.at(at, onReset);
     }
   }
@@ -137,7 +119,7 @@ public final class SimulatedNetwork {
 
   private void arrive(int from, int to, Runnable delivery) {
     if (isCut(from, to)) {
-      lost++;
+      marks.hitOnce(Mark.MESSAGE_LOST);
       return;
     }
     delivery.run();
@@ -161,7 +143,7 @@ public final class SimulatedNetwork {
   }
 
   private long roll(int from, int to, StreamKind kind, LinkState link) {
-    return dice.roll(purpose(from, to, kind), link.sent++);
+    return random.roll(purpose(from, to, kind), link.sent++);
   }
 
   private static long purpose(int from, int to, StreamKind kind) {

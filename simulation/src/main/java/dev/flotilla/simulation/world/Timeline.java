@@ -28,7 +28,7 @@ public final class Timeline {
     return nowNanos;
   }
 
-  public long happened() {
+  public long eventCount() {
     return happened;
   }
 

@@ -4,6 +4,7 @@ import dev.flotilla.client.ring.RingGroup;
 import dev.flotilla.client.ring.SlotTable;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -39,11 +40,7 @@ public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups,
   }
 
   public SortedSet<Integer> members(int group) {
-    SortedSet<Integer> members = groups.get(group);
-    if (members == null) {
-      throw new IllegalArgumentException("no group " + group);
-    }
-    return members;
+    return Objects.requireNonNull(groups.get(group), "no such group");
   }
 
   /** The slot table of the first epoch, according to the hash ring. */

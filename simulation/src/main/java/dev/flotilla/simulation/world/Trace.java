@@ -68,10 +68,6 @@ public final class Trace {
     return hash;
   }
 
-  public long count() {
-    return count;
-  }
-
   /** The last events of all endpoints, oldest first. */
   public List<Event> lastEvents() {
     List<Event> all = new ArrayList<>();

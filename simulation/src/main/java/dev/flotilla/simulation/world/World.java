@@ -5,13 +5,17 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
-/** The environment of a run: one timeline, one network, hosts and balancers. */
+/** The environment of a run (timeline, network, hosts, balancers) and its findings so far. */
 public final class World {
   public static final String CLUSTER = "simulated";
 
@@ -20,7 +24,7 @@ public final class World {
 
   private final Timeline timeline = new Timeline();
   private final Trace trace = new Trace(timeline);
-  private final DeterministicRandom dice;
+  private final DeterministicRandom random;
   private final Topology topology;
   private final WorldSettings settings;
   private final SimulatedNetwork network;
@@ -28,20 +32,18 @@ public final class World {
   private final SortedMap<Integer, SortedSet<Integer>> hosting = new TreeMap<>();
   private final List<Balancer> balancers = new ArrayList<>();
   private final RunObserver observer;
+  private final Marks marks = new Marks();
+  private @Nullable Violation violation;
 
   public World(
-      long seed,
-      Topology topology,
-      WorldSettings settings,
-      LinkConditions conditions,
-      Function<World, RunObserver> observer) {
-    this.dice = new DeterministicRandom(seed);
+      long seed, Topology topology, WorldSettings settings, Function<World, RunObserver> observer) {
+    this.random = new DeterministicRandom(seed);
     this.topology = topology;
     this.settings = settings;
-    this.network = new SimulatedNetwork(timeline, dice, conditions);
+    this.network = new SimulatedNetwork(timeline, random, marks);
     topology.groups().forEach((group, nodes) -> hosting.put(group, new TreeSet<>(nodes)));
     for (int id = 1; id <= topology.nodes(); id++) {
-      long origin = DeterministicRandom.below(dice.roll(id, -1), 1L << 50);
+      long origin = DeterministicRandom.below(random.roll(id, -1), 1L << 50);
       hosts.put(
           id, new Host(this, id, new HostClock(timeline, origin, settings.driftPerMillion(id))));
     }
@@ -55,12 +57,49 @@ public final class World {
     return timeline;
   }
 
+  public void afterMillis(long millis, Runnable action) {
+    timeline.after(millis * 1_000_000, action);
+  }
+
+  public Marks marks() {
+    return marks;
+  }
+
+  /** The first violation; null = none. */
+  public @Nullable Violation violation() {
+    return violation;
+  }
+
+  public void report(Violation found) {
+    if (violation == null) {
+      violation = found;
+      trace.note(0, "VIOLATION " + found.getMessage());
+    }
+  }
+
+  /**
+   * Reports a check's violation and does not throw it, because the code under test would treat it
+   * as an error of its own.
+   */
+  public void check(Runnable check) {
+    try {
+      check.run();
+    } catch (Violation e) {
+      report(e);
+    }
+  }
+
   public Trace trace() {
     return trace;
   }
 
-  public DeterministicRandom dice() {
-    return dice;
+  public DeterministicRandom random() {
+    return random;
+  }
+
+  /** The n-th stream of random numbers for a purpose. */
+  public SplittableRandom randomStream(long purpose, long n) {
+    return new SplittableRandom(random.roll(purpose, n));
   }
 
   public Topology topology() {
@@ -69,11 +108,7 @@ public final class World {
 
   /** The nodes that host a replica of the group, whether or not it is a member. */
   public SortedSet<Integer> hostsOf(int group) {
-    SortedSet<Integer> hosts = hosting.get(group);
-    if (hosts == null) {
-      throw new IllegalArgumentException("no group " + group);
-    }
-    return hosts;
+    return Objects.requireNonNull(hosting.get(group), "no such group");
   }
 
   public List<Integer> groupsOf(int node) {
@@ -97,11 +132,7 @@ public final class World {
   }
 
   public Host host(int id) {
-    Host host = hosts.get(id);
-    if (host == null) {
-      throw new IllegalArgumentException("no node " + id);
-    }
-    return host;
+    return Objects.requireNonNull(hosts.get(id), "no such node");
   }
 
   public List<Balancer> balancers() {
@@ -116,10 +147,6 @@ public final class World {
     return observer;
   }
 
-  long hiccupNanos() {
-    return settings.hiccupNanos();
-  }
-
   void connected(Host started) {
     for (Host other : hosts.values()) {
       if (other != started) {
@@ -129,13 +156,8 @@ public final class World {
     }
   }
 
-  /**
-   * @param noticed whether peers are notified of closed connections
-   */
-  void disconnected(Host ended, boolean noticed) {
-    if (!noticed) {
-      return;
-    }
+  /** Notifies nodes and balancers of closed connections. */
+  void disconnected(Host ended) {
     for (Host other : hosts.values()) {
       if (other != ended) {
         tell(ended, other, Transport.Receiver::onPeerDisconnected);
@@ -146,27 +168,19 @@ public final class World {
     }
   }
 
-  public void membersChanged(boolean done) {
-    observer.membersChanged(done);
-  }
-
   /** Breaks the connection between two nodes and notifies both. */
   public void breakConnection(int one, int other) {
     tell(host(one), host(other), Transport.Receiver::onPeerDisconnected);
     tell(host(other), host(one), Transport.Receiver::onPeerDisconnected);
   }
 
-  private interface Notice {
-    void tell(Transport.Receiver receiver, int node);
-  }
-
-  private void tell(Host about, Host whom, Notice notice) {
+  private void tell(Host about, Host whom, ObjIntConsumer<Transport.Receiver> notice) {
     timeline.after(
         NOTICE_NANOS,
         () -> {
           Transport.Receiver receiver = whom.receiver();
           if (receiver != null && !network.isCut(about.id(), whom.id())) {
-            notice.tell(receiver, about.id());
+            notice.accept(receiver, about.id());
           }
         });
   }

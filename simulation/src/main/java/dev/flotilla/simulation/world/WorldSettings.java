@@ -2,20 +2,14 @@ package dev.flotilla.simulation.world;
 
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.ReplicaSpec;
-import dev.flotilla.raft.fsm.StateMachine;
 import java.util.List;
-import java.util.Map;
 
 /** The configuration of the nodes in a run. */
 public interface WorldSettings {
   NodeOptions nodeOptions(int node);
 
-  /**
-   * The groups that a node hosts.
-   *
-   * @param machines receives the opened state machines, by group
-   */
-  List<ReplicaSpec> replicas(Host host, Map<Integer, StateMachine> machines);
+  /** The groups that a node hosts. Their state machines pass through {@link Host#watch}. */
+  List<ReplicaSpec> replicas(Host host);
 
   /** The time until a process that ended by itself is started again. */
   long restartNanos();

@@ -6,18 +6,9 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ManualClock implements Clock {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  private final AtomicLong nanos;
-  private final AtomicLong wallNanos;
-
-  /** Starts at 1000 s of monotonic time and at 2026-01-01 of wall-clock time. */
-  public ManualClock() {
-    this(1_000_000_000_000L, 1_767_225_600_000L);
-  }
-
-  public ManualClock(long nanos, long wallMillis) {
-    this.nanos = new AtomicLong(nanos);
-    this.wallNanos = new AtomicLong(wallMillis * NANOS_PER_MILLI);
-  }
+  // Starts at 1000 s of monotonic time and at 2026-01-01 of wall-clock time.
+  private final AtomicLong nanos = new AtomicLong(1_000_000_000_000L);
+  private final AtomicLong wallNanos = new AtomicLong(1_767_225_600_000L * NANOS_PER_MILLI);
 
   @Override
   public long nanoTime() {

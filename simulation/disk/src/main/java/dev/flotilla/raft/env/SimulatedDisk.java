@@ -230,7 +230,7 @@ public final class SimulatedDisk implements Disk {
   private void unlink(SimulatedNode node) {
     if (node instanceof SimulatedInode file && file.linked()) {
       usedBytes -= file.size();
-      file.setLinked(false);
+      file.unlink();
     }
   }
 
@@ -340,7 +340,8 @@ public final class SimulatedDisk implements Disk {
     @Override
     public int read(long position, ByteBuffer into) throws IOException {
       synchronized (SimulatedDisk.this) {
-        begin(Operation.READ);
+        checkOpen();
+        faults.before(Operation.READ, path);
         return file.read(position, into);
       }
     }
@@ -367,7 +368,7 @@ public final class SimulatedDisk implements Disk {
         try {
           faults.before(Operation.SYNC, path);
         } catch (IOException e) {
-          file.failSync(
+          file.writeBack(
               position -> faults.writeBackOfFailedSync(path, position),
               SimulatedDisk.this::landStray);
           throw e;
@@ -403,11 +404,6 @@ public final class SimulatedDisk implements Disk {
 
     private void grown(int sizeBefore) {
       usedBytes += file.linked() ? file.size() - sizeBefore : 0;
-    }
-
-    private void begin(Operation operation) throws IOException {
-      checkOpen();
-      faults.before(operation, path);
     }
 
     private void beginWriting(Operation operation) throws IOException {

@@ -51,8 +51,8 @@ final class SimulatedFolder implements SimulatedNode {
     pending.clear();
   }
 
-  /** Cuts the power. Each unsynced change survives or is lost. */
-  void crash(RandomGenerator random, boolean wholeSectors) {
+  @Override
+  public void crash(RandomGenerator random, boolean wholeSectors) {
     double chance = random.nextDouble();
     for (SortedMap<String, Optional<SimulatedNode>> change : pending) {
       if (random.nextDouble() < chance) {
@@ -60,59 +60,31 @@ final class SimulatedFolder implements SimulatedNode {
       }
     }
     settle();
-    for (SimulatedNode node : seen.values()) {
-      switch (node) {
-        case SimulatedFolder folder -> folder.crash(random, wholeSectors);
-        case SimulatedInode file -> file.crash(random, wholeSectors);
-      }
-    }
+    seen.values().forEach(node -> node.crash(random, wholeSectors));
   }
 
-  void dropUnsynced() {
+  @Override
+  public void dropUnsynced() {
     settle();
-    for (SimulatedNode node : seen.values()) {
-      switch (node) {
-        case SimulatedFolder folder -> folder.dropUnsynced();
-        case SimulatedInode file -> file.dropUnsynced();
-      }
-    }
+    seen.values().forEach(SimulatedNode::dropUnsynced);
   }
 
-  SimulatedFolder copyDurable() {
+  @Override
+  public SimulatedFolder copyDurable() {
     SimulatedFolder copy = new SimulatedFolder();
-    durable.forEach((name, node) ->
-        copy.durable.put(
-            name,
-            switch (node) {
-              case SimulatedFolder folder -> folder.copyDurable();
-              case SimulatedInode file -> file.copyDurable();
-            }));
+    durable.forEach((name, node) -> copy.durable.put(name, node.copyDurable()));
     copy.settle();
     return copy;
   }
 
-  /** Marks all files below this folder as linked. Returns their total size. */
-  long linkAll() {
-    long bytes = 0;
-    for (SimulatedNode node : seen.values()) {
-      switch (node) {
-        case SimulatedFolder folder -> bytes += folder.linkAll();
-        case SimulatedInode file -> {
-          file.setLinked(true);
-          bytes += file.size();
-        }
-      }
-    }
-    return bytes;
+  @Override
+  public long linkAll() {
+    return seen.values().stream().mapToLong(SimulatedNode::linkAll).sum();
   }
 
-  void evict() {
-    for (SimulatedNode node : seen.values()) {
-      switch (node) {
-        case SimulatedFolder folder -> folder.evict();
-        case SimulatedInode file -> file.evict();
-      }
-    }
+  @Override
+  public void evict() {
+    seen.values().forEach(SimulatedNode::evict);
   }
 
   void collectFiles(String prefix, SortedMap<String, Long> files) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.LongFunction;
 import java.util.random.RandomGenerator;
 
 /**
@@ -18,12 +19,6 @@ final class SimulatedInode implements SimulatedNode {
   static final int SECTOR_BYTES = 512;
 
   private static final byte[] ZEROS = new byte[SECTOR_BYTES];
-
-  /** Decides what happens to the sector at a position when it is written back. */
-  @FunctionalInterface
-  interface WriteBackFate {
-    SimulatedWriteBack of(long position);
-  }
 
   /** Receives the sector of a misdirected write. */
   @FunctionalInterface
@@ -58,8 +53,14 @@ final class SimulatedInode implements SimulatedNode {
     return linked;
   }
 
-  void setLinked(boolean linked) {
-    this.linked = linked;
+  void unlink() {
+    linked = false;
+  }
+
+  @Override
+  public long linkAll() {
+    linked = true;
+    return size;
   }
 
   int read(long position, ByteBuffer into) throws IOException {
@@ -114,24 +115,20 @@ final class SimulatedInode implements SimulatedNode {
     size = newSize;
   }
 
-  /** Writes the dirty bytes back, each sector according to its fate. */
-  void sync(WriteBackFate fate, Stray stray) {
+  /** Writes the dirty bytes back, each sector according to the fate of its position. */
+  void sync(LongFunction<SimulatedWriteBack> fate, Stray stray) {
     writeBack(fate, stray);
     durableSize = size;
   }
 
   /**
-   * A sync that fails. All bytes count as clean afterwards. Those whose sector did not land are
-   * lost unless written again.
+   * Also what a failed sync does. All bytes count as clean afterwards. Those whose sector did not
+   * land are lost unless written again.
    */
-  void failSync(WriteBackFate fate, Stray stray) {
-    writeBack(fate, stray);
-  }
-
-  private void writeBack(WriteBackFate fate, Stray stray) {
+  void writeBack(LongFunction<SimulatedWriteBack> fate, Stray stray) {
     for (int at = dirty.nextSetBit(0); at >= 0; ) {
       int sector = at / SECTOR_BYTES;
-      switch (fate.of((long) sector * SECTOR_BYTES)) {
+      switch (fate.apply((long) sector * SECTOR_BYTES)) {
         case SimulatedWriteBack.Lands() -> land(sector);
         case SimulatedWriteBack.Lost() -> diverged.set(sector);
         case SimulatedWriteBack.Misdirected where -> {
@@ -170,18 +167,13 @@ final class SimulatedInode implements SimulatedNode {
     }
   }
 
-  /** Evicts clean bytes from the cache: they are read from the platter again. */
-  void evict() {
+  @Override
+  public void evict() {
     for (int sector = diverged.nextSetBit(0);
         sector >= 0;
         sector = diverged.nextSetBit(sector + 1)) {
-      byte[] fresh = sector(platter, sector).clone();
+      byte[] fresh = withDirty(sector);
       int start = sector * SECTOR_BYTES;
-      for (int i = dirty.nextSetBit(start);
-          i >= 0 && i < start + SECTOR_BYTES;
-          i = dirty.nextSetBit(i + 1)) {
-        fresh[i - start] = sector(seen, sector)[i - start];
-      }
       Arrays.fill(fresh, Math.clamp((long) size - start, 0, SECTOR_BYTES), SECTOR_BYTES, (byte) 0);
       setSeen(sector, fresh);
       owned.set(sector);
@@ -234,7 +226,8 @@ final class SimulatedInode implements SimulatedNode {
    *
    * @param wholeSectors whether zeros and garbage also replace synced bytes of the sector
    */
-  void crash(RandomGenerator random, boolean wholeSectors) {
+  @Override
+  public void crash(RandomGenerator random, boolean wholeSectors) {
     int crashSize = crashSize(random);
     double chanceOfNew = random.nextDouble();
     double chanceOfOld = random.nextDouble();
@@ -281,7 +274,8 @@ final class SimulatedInode implements SimulatedNode {
     };
   }
 
-  void dropUnsynced() {
+  @Override
+  public void dropUnsynced() {
     settle(durableSize);
   }
 
@@ -302,7 +296,8 @@ final class SimulatedInode implements SimulatedNode {
     diverged.clear();
   }
 
-  SimulatedInode copyDurable() {
+  @Override
+  public SimulatedInode copyDurable() {
     SimulatedInode copy = new SimulatedInode();
     copy.platter = platter;
     copy.settle(durableSize);

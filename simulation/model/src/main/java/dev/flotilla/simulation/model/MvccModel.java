@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MvccModel {
   private static final long GRACE_MILLIS = 500;
+  private static final Comparator<ByteString> BYTE_ORDER =
+      ByteString.unsignedLexicographicalComparator();
 
   private static final class Lease {
     long id;
@@ -78,7 +80,7 @@ public final class MvccModel {
   }
 
   private static NavigableMap<ByteString, KeyValue> empty() {
-    return new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+    return new TreeMap<>(BYTE_ORDER);
   }
 
   public long revision() {
@@ -154,9 +156,7 @@ public final class MvccModel {
 
   private void commit() {
     if (!newEvents.isEmpty()) {
-      NavigableMap<ByteString, KeyValue> copy = empty();
-      copy.putAll(current);
-      revisions.add(copy);
+      revisions.add(new TreeMap<>(current));
       events.add(newEvents);
       newEvents = new ArrayList<>();
     }
@@ -217,8 +217,7 @@ public final class MvccModel {
         default -> {}
       }
     } catch (Refused e) {
-      current = empty();
-      current.putAll(revisions.getLast());
+      current = new TreeMap<>(revisions.getLast());
       newEvents.clear();
       result.clear().setStatus(e.status);
       if (e.status == Status.STATUS_COMPACTED) {
@@ -319,14 +318,13 @@ public final class MvccModel {
       return response.build();
     }
     List<KeyValue> found =
-        new ArrayList<>(
-            all.stream()
-                .filter(kv -> kv.getModRevision() >= range.getMinModRevision())
-                .filter(kv -> kv.getCreateRevision() >= range.getMinCreateRevision())
-                .filter(kv -> isUpTo(kv.getModRevision(), range.getMaxModRevision()))
-                .filter(kv -> isUpTo(kv.getCreateRevision(), range.getMaxCreateRevision()))
-                .toList());
-    found.sort(order(range));
+        all.stream()
+            .filter(kv -> kv.getModRevision() >= range.getMinModRevision())
+            .filter(kv -> kv.getCreateRevision() >= range.getMinCreateRevision())
+            .filter(kv -> isUpTo(kv.getModRevision(), range.getMaxModRevision()))
+            .filter(kv -> isUpTo(kv.getCreateRevision(), range.getMaxCreateRevision()))
+            .sorted(order(range))
+            .toList();
     if (range.getLimit() > 0 && found.size() > range.getLimit()) {
       found = found.subList(0, (int) range.getLimit());
       response.setMore(true);
@@ -342,14 +340,13 @@ public final class MvccModel {
   }
 
   private static Comparator<KeyValue> order(RangeRequest range) {
-    Comparator<ByteString> bytes = ByteString.unsignedLexicographicalComparator();
     Comparator<KeyValue> order =
         switch (range.getSortTarget()) {
-          case VALUE -> Comparator.comparing(KeyValue::getValue, bytes);
+          case VALUE -> Comparator.comparing(KeyValue::getValue, BYTE_ORDER);
           case VERSION -> Comparator.comparingLong(KeyValue::getVersion);
           case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
           case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
-          default -> Comparator.comparing(KeyValue::getKey, bytes);
+          default -> Comparator.comparing(KeyValue::getKey, BYTE_ORDER);
         };
     return range.getSortOrder() == RangeRequest.SortOrder.DESCEND ? order.reversed() : order;
   }
@@ -364,12 +361,11 @@ public final class MvccModel {
   }
 
   private static boolean isWithin(ByteString key, ByteString from, ByteString end) {
-    Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
     if (end.isEmpty()) {
       return key.equals(from);
     }
-    return order.compare(key, from) >= 0
-        && (end.equals(ByteString.copyFrom(new byte[1])) || order.compare(key, end) < 0);
+    return BYTE_ORDER.compare(key, from) >= 0
+        && (end.equals(MvccRequests.ALL) || BYTE_ORDER.compare(key, end) < 0);
   }
 
   private static boolean holds(Compare compare, NavigableMap<ByteString, KeyValue> before) {
@@ -388,9 +384,7 @@ public final class MvccModel {
           case CREATE -> Long.compare(kv.getCreateRevision(), compare.getCreateRevision());
           case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());
           case LEASE -> Long.compare(kv.getLease(), compare.getLease());
-          default ->
-              ByteString.unsignedLexicographicalComparator()
-                  .compare(kv.getValue(), compare.getValue());
+          default -> BYTE_ORDER.compare(kv.getValue(), compare.getValue());
         };
     return switch (compare.getResult()) {
       case EQUAL -> order == 0;

@@ -13,6 +13,7 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
 import dev.flotilla.proto.mvcc.v1.Tick;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import java.util.List;
 
 /** Commands as clients write them. */
 public final class MvccRequests {
@@ -64,11 +65,7 @@ public final class MvccRequests {
   }
 
   public static Command txn(RequestOp... operations) {
-    TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (RequestOp operation : operations) {
-      txn.addSuccess(operation);
-    }
-    return txn(txn);
+    return txn(TxnRequest.newBuilder().addAllSuccess(List.of(operations)));
   }
 
   public static Command txn(TxnRequest.Builder txn) {

@@ -1,8 +1,9 @@
-package dev.flotilla.simulation.check;
+package dev.flotilla.simulation.world;
 
 import java.util.EnumMap;
 import java.util.Map;
 
+/** Counts how often each {@link Mark} was hit. */
 public final class Marks {
   private final EnumMap<Mark, Long> hits = new EnumMap<>(Mark.class);
 
@@ -14,6 +15,11 @@ public final class Marks {
     if (condition) {
       hit(mark);
     }
+  }
+
+  /** For frequent conditions, of which only the runs are counted. */
+  void hitOnce(Mark mark) {
+    hits.putIfAbsent(mark, 1L);
   }
 
   public void addAll(Marks others) {

@@ -1,4 +1,4 @@
-package dev.flotilla.simulation.check;
+package dev.flotilla.simulation.world;
 
 /**
  * Conditions that must occur sometimes. A mark that is never hit in many runs shows that the runs

@@ -1,0 +1,24 @@
+package dev.flotilla.simulation.world;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+
+/** Parses and prints the messages of a run. */
+public final class Protobufs {
+  private Protobufs() {}
+
+  /** The simulated network damages no bytes, so a message that cannot be parsed fails the run. */
+  public static <T> T parse(Parser<T> parser, ByteString bytes) {
+    try {
+      return parser.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("what was sent cannot be read", e);
+    }
+  }
+
+  public static String oneLine(Message message) {
+    return message.toString().replace('\n', ' ');
+  }
+}
