@@ -5,6 +5,7 @@ import dev.flotilla.raft.core.MembershipStatus;
 import dev.flotilla.simulation.world.Violation;
 import java.util.Collection;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -66,7 +67,7 @@ final class Electorate {
             .filter(voter -> counts(candidate.membership, voter.node, voter.incarnation))
             .filter(voter -> voter.wouldVoteFor(candidate))
             .map(Voter::node)
-            .collect(Collectors.toSet());
+            .collect(Collectors.toCollection(TreeSet::new));
     return Majorities.winsElection(candidate.membership, votes);
   }
 
