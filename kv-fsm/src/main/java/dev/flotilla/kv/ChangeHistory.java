@@ -9,10 +9,7 @@ import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,41 +22,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A position is the index of a log entry. All changes of an entry belong together.
  */
 final class ChangeHistory {
-  private static final int MAX_CHANGES = 1 << 16;
-  private static final long MAX_BYTES = 8 << 20;
-
-  /** What a change takes in memory beside its bytes. */
-  private static final int CHANGE_BYTES = 80;
-
   private static final int MAX_PAGE_EVENTS = 1_000;
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
-  /**
-   * @param key of the record
-   * @param revision of the key
-   * @param record null when the key was deleted or has expired
-   */
-  private record Change(long index, byte[] key, long revision, byte @Nullable [] record) {
-    long bytes() {
-      return CHANGE_BYTES + key.length + (record == null ? 0 : record.length);
-    }
-
-    ByteString name() {
-      return UnsafeByteOperations.unsafeWrap(key, KeyCodec.HEAD_BYTES, KeyCodec.userKeyBytes(key));
-    }
-
-    Event toEvent() {
-      KeyValue.Builder kv =
-          KeyValue.newBuilder().setKey(name()).setModRevision(index).setVersion(revision);
-      if (record == null) {
-        return Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build();
-      }
-      return Event.newBuilder().setKv(kv.setValue(DataRecord.parse(record).value())).build();
-    }
-  }
-
-  private final Deque<Change> changes = new ArrayDeque<>();
-  private long bytes;
+  private final ChangeBuffer changes = new ChangeBuffer();
+  private final int maxBytes;
 
   /** The entry being applied, or the last one. */
   private long index;
@@ -67,17 +34,18 @@ final class ChangeHistory {
   /** All changes from this entry on are here. */
   private long oldest = 1;
 
+  ChangeHistory(int maxBytes) {
+    this.maxBytes = Integer.highestOneBit(maxBytes);
+  }
+
   /**
    * The state is now that of this entry, because it was loaded or entries were withdrawn. Changes
    * after it have not happened. If entries before it were skipped, the history begins anew.
    */
   void reset(long appliedIndex) {
-    while (!changes.isEmpty() && changes.getLast().index > appliedIndex) {
-      bytes -= changes.removeLast().bytes();
-    }
+    changes.truncateFrom(appliedIndex + 1);
     if (appliedIndex > index) {
-      changes.clear();
-      bytes = 0;
+      changes.truncateFrom(0);
       oldest = appliedIndex + 1;
     }
     index = appliedIndex;
@@ -87,23 +55,25 @@ final class ChangeHistory {
     index = entryIndex;
   }
 
-  void put(byte[] key, long revision, byte[] record) {
-    add(new Change(index, key, revision, record));
-  }
-
   /** A key was deleted, or has expired. */
-  void remove(byte[] key, long revision) {
-    add(new Change(index, key, revision, null));
+  void remove(byte[] recordKey, long revision) {
+    put(recordKey, revision, null);
   }
 
-  private void add(Change change) {
-    changes.add(change);
-    bytes += change.bytes();
-    while (changes.size() > MAX_CHANGES || bytes > MAX_BYTES) {
-      Change forgotten = changes.remove();
-      bytes -= forgotten.bytes();
-      oldest = forgotten.index + 1;
+  void put(byte[] recordKey, long revision, @Nullable ByteString value) {
+    ByteString key =
+        UnsafeByteOperations.unsafeWrap(
+            recordKey, KeyCodec.HEAD_BYTES, KeyCodec.userKeyBytes(recordKey));
+    int size = ChangeBuffer.sizeOf(key, value);
+    if (size > maxBytes) {
+      changes.truncateFrom(0);
+      oldest = index + 1;
+      return;
     }
+    while (changes.bytes() + size > maxBytes) {
+      oldest = changes.removeFirst() + 1;
+    }
+    changes.add(index, key, revision, value);
   }
 
   /** What a new watcher must know: the newest position and the oldest. */
@@ -129,17 +99,17 @@ final class ChangeHistory {
     int pageBytes = 0;
     long entry = 0;
     int offset = 0;
-    for (Change change : since(query.getRevision()).reversed()) {
-      offset = change.index == entry ? offset + 1 : 0;
-      entry = change.index;
+    for (long at = changes.find(query.getRevision()); at < changes.end(); at = changes.next(at)) {
+      offset = changes.index(at) == entry ? offset + 1 : 0;
+      entry = changes.index(at);
       if (entry == query.getRevision() && offset < query.getOffset()) {
         continue;
       }
       if (events.size() == MAX_PAGE_EVENTS || pageBytes >= MAX_PAGE_BYTES) {
         return endBefore(entry, offset, events, query.getRevision());
       }
-      if (interval == null || interval.contains(change.name())) {
-        Event event = change.toEvent();
+      if (interval == null || interval.contains(changes.key(at))) {
+        Event event = eventAt(at);
         events.add(event);
         pageBytes += event.getSerializedSize();
       }
@@ -150,17 +120,16 @@ final class ChangeHistory {
         .build();
   }
 
-  /** The changes from an entry on, the newest first: watchers are mostly near the end. */
-  private List<Change> since(long entry) {
-    List<Change> since = new ArrayList<>();
-    for (Iterator<Change> newest = changes.descendingIterator(); newest.hasNext(); ) {
-      Change change = newest.next();
-      if (change.index < entry) {
-        break;
-      }
-      since.add(change);
-    }
-    return since;
+  private Event eventAt(long position) {
+    KeyValue.Builder kv =
+        KeyValue.newBuilder()
+            .setKey(changes.key(position))
+            .setModRevision(changes.index(position))
+            .setVersion(changes.revision(position));
+    ByteString value = changes.value(position);
+    return value == null
+        ? Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build()
+        : Event.newBuilder().setKv(kv.setValue(value)).build();
   }
 
   private static EventPage endBefore(long entry, int offset, List<Event> events, long first) {

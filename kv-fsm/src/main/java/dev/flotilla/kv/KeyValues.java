@@ -96,7 +96,7 @@ final class KeyValues {
     }
     byte[] record = DataRecord.encode(revision, createRevision, change, expiresAtMillis, value);
     replace(key, stored, record, expiresAtMillis);
-    state.history().put(key, revision, record);
+    state.history().put(key, revision, value);
     return revision;
   }
 

@@ -12,12 +12,14 @@ final class KvState extends ReplicatedState {
   private static final byte[] EMPTY = new byte[0];
 
   private final long[] slotRevisions = new long[Slots.COUNT];
-  private final ChangeHistory history = new ChangeHistory();
+  private final ChangeHistory history;
+  private final SessionFilter sessions = new SessionFilter(this);
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
 
-  KvState(KvEngine engine) {
+  KvState(KvEngine engine, int historyBytes) {
     super(engine);
+    history = new ChangeHistory(historyBytes);
     load();
   }
 
@@ -25,10 +27,16 @@ final class KvState extends ReplicatedState {
   public void load() {
     Arrays.fill(slotRevisions, NOT_LOADED);
     super.load();
+    sessions.reset();
     history.reset(applied().index());
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
+  }
+
+  @Override
+  protected byte @Nullable [] session(byte[] key) {
+    return sessions.isNew(key) ? null : get(key);
   }
 
   /** Replaces a key-value record, and updates the counts and the index in the order of keys. */

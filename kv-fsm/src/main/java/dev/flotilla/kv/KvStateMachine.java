@@ -23,6 +23,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** One array, so that an unchanged command is recognised without comparing bytes. */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
+  private static final int MAX_HISTORY_BYTES = 8 << 20;
+
   private final KvOptions options;
   private final SessionTable sessions;
   private final KeyValues keyValues;
@@ -32,7 +34,14 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /** Loads the state from the engine. Takes ownership of the engine and closes it. */
   public KvStateMachine(KvEngine engine, KvOptions options) {
-    super(engine, KvState::new);
+    this(engine, options, MAX_HISTORY_BYTES);
+  }
+
+  /**
+   * @param historyBytes memory for the changes that watchers read; 8 MiB of it are used at most
+   */
+  public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes) {
+    super(engine, opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES)));
     this.options = options;
     sessions = new SessionTable(state(), expiry(), () -> state().slotTable().settings());
     keyValues = new KeyValues(state(), expiry());

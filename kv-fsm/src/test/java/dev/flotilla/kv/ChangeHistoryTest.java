@@ -96,6 +96,22 @@ class ChangeHistoryTest {
   }
 
   @Test
+  void aChangeLargerThanTheHistoryIsReportedAsMissed() {
+    ChangeHistory small = new ChangeHistory(1_024);
+    byte[] key = KeyCodec.data(0, ByteString.copyFromUtf8("k"));
+    small.begin(1);
+    small.put(key, 1, ByteString.copyFrom(new byte[1_024]));
+    small.begin(2);
+    small.remove(key, 2);
+
+    assertThat(small.read(ReadEvents.newBuilder().setRevision(1).build()).getStatus())
+        .isEqualTo(Status.STATUS_COMPACTED);
+    assertThat(
+            small.read(ReadEvents.newBuilder().setRevision(2).build()).getEvents().getEventsList())
+        .hasSize(1);
+  }
+
+  @Test
   void theHistoryIsBoundedAndSaysSo() {
     long from = replica.machine.applied().index() + 1;
     for (int i = 0; i < 10; i++) {

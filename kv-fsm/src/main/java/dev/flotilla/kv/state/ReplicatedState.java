@@ -78,6 +78,11 @@ public abstract class ReplicatedState {
     return staged.get(key);
   }
 
+  /** Reads the record of a session. Whoever creates one must have asked for it here. */
+  protected byte @Nullable [] session(byte[] key) {
+    return get(key);
+  }
+
   /** Visits the records from a key (inclusive) to the end of its {@linkplain RecordKeys area}. */
   public final void scanArea(byte[] from, KvEngine.Visitor visitor) {
     staged.scanArea(from, visitor);

@@ -120,7 +120,7 @@ public final class SessionTable {
   }
 
   private Found read(byte[] key) {
-    byte[] record = state.get(key);
+    byte[] record = state.session(key);
     long clockMillis = state.clockMillis();
     if (record == null) {
       return new Found(null, new Session(clockMillis, 0));

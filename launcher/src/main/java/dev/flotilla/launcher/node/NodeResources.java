@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * threads. Close it after the last node.
  *
  * @param flushes runs the background flushes of the replicas' write-back caches
- * @param cacheBytes heap limit for each replica's write-back cache
+ * @param cacheBytes heap limit for each replica's write-back cache, and for its history of changes
  */
 public record NodeResources(
     Network network, RocksDbResources engines, ExecutorService flushes, int cacheBytes)

@@ -52,7 +52,8 @@ final class StateMachines {
             case KV ->
                 new KvStateMachine(
                     engine(directory, KvStateMachine.SCANNED_PREFIX),
-                    new KvOptions(slots.epoch(), slots.ranges(group.id()), settings));
+                    new KvOptions(slots.epoch(), slots.ranges(group.id()), settings),
+                    shared.cacheBytes());
             case MVCC ->
                 new MvccStateMachine(
                     engine(directory, MvccStateMachine.SCANNED_PREFIX),

@@ -60,6 +60,12 @@ final class SnapshotMutants {
                 "Arrays.fill(slotRevisions, NOT_LOADED);",
                 "if (applied().index() == 0) { Arrays.fill(slotRevisions, NOT_LOADED); }"),
         Mutant.of(
+                "stored-sessions-taken-for-new",
+                "H57",
+                "the filter of sessions ignores those that were loaded")
+            .in(Focus.SNAPSHOTS)
+            .edit("SessionFilter", "state.applied().index() == 0", "true"),
+        Mutant.of(
                 "watch-over-a-gap",
                 "design 6",
                 "a replica that got a snapshot seems to know the changes before it")

@@ -1,0 +1,140 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes of keys in a circular buffer. As objects they would outlive garbage collections and cause
+ * most of their pauses.
+ *
+ * <p>A position counts the bytes ever added. Changes are padded to eight bytes, so that no number
+ * wraps around:
+ *
+ * <pre>
+ * index(8) revision(8) key length(4) value length(4, -1 = none) key value padding size(4)
+ * </pre>
+ */
+final class ChangeBuffer {
+  private static final int REVISION = 8;
+  private static final int KEY_LENGTH = 16;
+  private static final int VALUE_LENGTH = 20;
+  private static final int KEY = 24;
+
+  /** Its capacity is a power of two, and doubles when needed. */
+  private ByteBuffer buffer = ByteBuffer.allocate(256);
+
+  private long first;
+  private long end;
+
+  /** The bytes that a change takes. */
+  static int sizeOf(ByteString key, @Nullable ByteString value) {
+    return sizeOf(key.size(), value == null ? 0 : value.size());
+  }
+
+  private static int sizeOf(int keyBytes, int valueBytes) {
+    return (KEY + keyBytes + valueBytes + Integer.BYTES + 7) & ~7;
+  }
+
+  long bytes() {
+    return end - first;
+  }
+
+  long end() {
+    return end;
+  }
+
+  void add(long index, ByteString key, long revision, @Nullable ByteString value) {
+    int size = sizeOf(key, value);
+    while (bytes() + size > buffer.capacity()) {
+      // With the content in both halves, every position finds its bytes.
+      buffer = ByteBuffer.allocate(2 * buffer.capacity()).put(buffer.array()).put(buffer.array());
+    }
+    buffer
+        .putLong(offset(end), index)
+        .putLong(offset(end + REVISION), revision)
+        .putInt(offset(end + KEY_LENGTH), key.size())
+        .putInt(offset(end + VALUE_LENGTH), value == null ? -1 : value.size())
+        .putInt(offset(end + size - Integer.BYTES), size);
+    write(end + KEY, key);
+    if (value != null) {
+      write(end + KEY + key.size(), value);
+    }
+    end += size;
+  }
+
+  /** Removes the oldest change, and returns the index of its log entry. */
+  long removeFirst() {
+    long index = index(first);
+    first = next(first);
+    return index;
+  }
+
+  /** Removes the changes of this log entry and of later ones. */
+  void truncateFrom(long index) {
+    end = find(index);
+  }
+
+  /** The first change of this log entry or a later one. Most watchers are near the end. */
+  long find(long index) {
+    long position = end;
+    while (position > first && index(previous(position)) >= index) {
+      position = previous(position);
+    }
+    return position;
+  }
+
+  long next(long position) {
+    return position
+        + sizeOf(intAt(position + KEY_LENGTH), Math.max(0, intAt(position + VALUE_LENGTH)));
+  }
+
+  private long previous(long position) {
+    return position - intAt(position - Integer.BYTES);
+  }
+
+  long index(long position) {
+    return buffer.getLong(offset(position));
+  }
+
+  long revision(long position) {
+    return buffer.getLong(offset(position + REVISION));
+  }
+
+  ByteString key(long position) {
+    return read(position + KEY, intAt(position + KEY_LENGTH));
+  }
+
+  @Nullable ByteString value(long position) {
+    int length = intAt(position + VALUE_LENGTH);
+    return length < 0 ? null : read(position + KEY + intAt(position + KEY_LENGTH), length);
+  }
+
+  private void write(long position, ByteString bytes) {
+    int room = buffer.capacity() - offset(position);
+    if (bytes.size() <= room) {
+      bytes.copyTo(buffer.array(), offset(position));
+    } else {
+      bytes.substring(0, room).copyTo(buffer.array(), offset(position));
+      bytes.substring(room).copyTo(buffer.array(), 0);
+    }
+  }
+
+  private ByteString read(long position, int length) {
+    byte[] bytes = new byte[length];
+    int beforeWrap = Math.min(length, buffer.capacity() - offset(position));
+    buffer
+        .get(offset(position), bytes, 0, beforeWrap)
+        .get(0, bytes, beforeWrap, length - beforeWrap);
+    return UnsafeByteOperations.unsafeWrap(bytes);
+  }
+
+  private int intAt(long position) {
+    return buffer.getInt(offset(position));
+  }
+
+  private int offset(long position) {
+    return (int) (position & (buffer.capacity() - 1));
+  }
+}
