@@ -131,7 +131,6 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     } catch (IOException e) {
       throwIfDiskFailed(e);
       log.warn("group {}: snapshot at {} not stored", group, base.index(), e);
-      delete(staging);
       listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not stored: " + e.getMessage()));
       return;
     }

@@ -6,6 +6,7 @@ import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.util.List;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One replica's snapshots for followers. At most one is created at a time, and every follower that
@@ -19,7 +20,8 @@ final class ReplicaSnapshots {
   /** Peers that wait for the snapshot being created. */
   private final TreeSet<Integer> waiting = new TreeSet<>();
 
-  private boolean making;
+  /** The folder of the snapshot being created; null = none is. */
+  private @Nullable String making;
 
   ReplicaSnapshots(ReplicaContext context, int group, GroupMetrics metrics) {
     this.context = context;
@@ -29,7 +31,7 @@ final class ReplicaSnapshots {
 
   /** A peer needs a snapshot at {@code minIndex} or later. */
   void needed(int peer, long term, long minIndex) {
-    if (making) {
+    if (making != null) {
       waiting.add(peer);
     } else {
       context.snapshots.find(group, peer, term, minIndex);
@@ -39,11 +41,11 @@ final class ReplicaSnapshots {
   /** No stored snapshot is new enough. */
   void checkpointWanted(int peer, String staging) {
     waiting.add(peer);
-    if (making) {
+    if (making != null) {
       context.snapshots.discard(staging);
       return;
     }
-    making = true;
+    making = staging;
     context.applier.submit(new ApplierWork.Checkpoint(group, staging));
   }
 
@@ -53,7 +55,7 @@ final class ReplicaSnapshots {
   }
 
   void published(StoredSnapshot snapshot, long term) {
-    making = false;
+    making = null;
     for (int peer : waiting) {
       context.snapshots.send(group, peer, term, snapshot);
     }
@@ -62,7 +64,10 @@ final class ReplicaSnapshots {
 
   /** Returns the peers that do not get a snapshot now. */
   List<Integer> failed() {
-    making = false;
+    if (making != null) {
+      context.snapshots.discard(making);
+    }
+    making = null;
     metrics.snapshotsFailed.incrementAndGet();
     List<Integer> peers = List.copyOf(waiting);
     waiting.clear();

@@ -7,6 +7,8 @@ import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.SimulatedDisk;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Logs are shortened, and who fell behind comes back by snapshot. */
@@ -66,6 +68,26 @@ final class SnapshotFlowTest {
 
       cluster.awaitEqualStates(GROUP);
       assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isOne();
+    }
+  }
+
+  @Test
+  void aCheckpointWithoutRoomLeavesNoFolder() throws IOException {
+    try (RuntimeCluster cluster = withAFollowerFarBehind(3)) {
+      SimulatedDisk disk = cluster.nodes.get(cluster.awaitLeader(GROUP)).disk;
+      List<String> begun = new ArrayList<>();
+      disk.setFaults((operation, path) -> {
+        if (operation == SimulatedDisk.Operation.WRITE && path.contains("staging-")) {
+          begun.add(path);
+          throw new DiskFullException("no room for " + path);
+        }
+      });
+      cluster.start(3);
+      cluster.run(2_000);
+      disk.setFaults(SimulatedDisk.Faults.NONE);
+      cluster.awaitEqualStates(GROUP);
+
+      assertThat(begun).isNotEmpty().allSatisfy(path -> assertThat(disk.exists(path)).isFalse());
     }
   }
 
