@@ -1,7 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -12,12 +10,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.tools.DiagnosticCollector;
 import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -84,8 +84,15 @@ class JavadocExamplesTest {
     DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
     boolean compiled =
         ToolProvider.getSystemJavaCompiler()
-            .getTask(null, null, problems, List.of("-proc:none", "-implicit:none", "-d", classes.toString()), null,
-                IntStream.range(0, examples.size()).mapToObj(i -> source(i, examples.get(i))).toList())
+            .getTask(
+                null,
+                null,
+                problems,
+                List.of("-proc:none", "-implicit:none", "-d", classes.toString()),
+                null,
+                IntStream.range(0, examples.size())
+                    .mapToObj(i -> source(i, examples.get(i)))
+                    .toList())
             .call();
     assertThat(compiled).as(() -> problems.getDiagnostics().toString()).isTrue();
   }

@@ -89,15 +89,15 @@ public record ClusterDocument(
       AuditTrail.@Nullable Operations audit,
       @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean auditRequired) {
 
-    public static Balancer of(ClusterConfig.Balancer config) {
+    public static Balancer of(ClusterConfig.Balancer config, Path base) {
       return new Balancer(
           config.http(),
           config.etcd(),
           config.namespaces(),
           config.hostNames(),
           config.proxies(),
-          config.access() == null ? null : config.access().toString(),
-          config.jwt() == null ? null : JwtSection.of(config.jwt()),
+          config.access() == null ? null : relative(base, config.access()),
+          config.jwt() == null ? null : JwtSection.of(config.jwt(), base),
           config.audit().operations() == AuditTrail.Operations.NONE
               ? null
               : config.audit().operations(),
@@ -134,7 +134,7 @@ public record ClusterDocument(
                     relative(config.directory(), node.directory()),
                     node.joins().stream().map(config::groupName).toList()))
             .toList(),
-        Balancer.of(config.balancer()),
+        Balancer.of(config.balancer(), config.directory()),
         config.security().admin(),
         config.security().insecure(),
         TlsFiles.of(config),
@@ -143,7 +143,7 @@ public record ClusterDocument(
         config.tuning().reads());
   }
 
-  private static String relative(Path base, Path folder) {
+  static String relative(Path base, Path folder) {
     return (folder.startsWith(base) ? base.relativize(folder) : folder).toString();
   }
 

@@ -12,9 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param rolesClaim null = {@code roles}
  */
 public record JwtSection(String issuer, String audience, String keys, @Nullable String rolesClaim) {
-  static JwtSection of(JwtOptions options) {
+  static JwtSection of(JwtOptions options, Path base) {
     URI keys = options.keys();
-    String written = "file".equals(keys.getScheme()) ? Path.of(keys).toString() : keys.toString();
+    String written =
+        "file".equals(keys.getScheme())
+            ? ClusterDocument.relative(base, Path.of(keys))
+            : keys.toString();
     return new JwtSection(options.issuer(), options.audience(), written, options.rolesClaim());
   }
 

@@ -61,8 +61,8 @@ public final class ClientOptions {
     } catch (NotAppliedException e) {
       throw CommandFailure.failed(
           String.valueOf(e.getMessage()),
-          token.token() != null && tls.files(to.certificates()).isEmpty()
-              ? "This command talks to the nodes, which take no token. With TLS it needs --ca, --cert and --key."
+          "https".equals(to.url().getScheme()) && tls.files(to.certificates()).isEmpty()
+              ? "This command talks to the nodes, which take no token. It needs --ca and --cert."
               : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
     }

@@ -47,6 +47,10 @@ class DataDirectoryTest {
 
     assertThat(prepare(9080, 3, 3).balancer().access())
         .isEqualTo(directory.path().resolve("users.yaml"));
+    assertThat(file)
+        .content()
+        .as("so that the folder can move")
+        .doesNotContain(directory.path().toString());
   }
 
   @Test

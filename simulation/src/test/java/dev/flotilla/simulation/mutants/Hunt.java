@@ -1,16 +1,16 @@
 package dev.flotilla.simulation.mutants;
 
-import java.io.InputStream;
-import java.util.Properties;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Properties;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Lets the simulator look for a mutant, seed after seed, until it finds it or its budget is up. */
@@ -121,10 +121,14 @@ final class Hunt {
   }
 
   /**
-   * The mutant's whole budget, counted from 1. Runs are deterministic, so the seed that caught it before comes first. Several starts measure how hard it is to find, and get no such help.
+   * The mutant's whole budget, counted from 1. Runs are deterministic, so the seed that caught it
+   * before comes first. Several starts measure how hard it is to find, and get no such help.
    */
   private int[] order(Mutant mutant, int starts) {
     int known = starts > 1 ? 1 : Integer.parseInt(knownSeeds.getProperty(mutant.name(), "1"));
-    return IntStream.concat(IntStream.of(Math.min(known, mutant.seeds())), IntStream.rangeClosed(1, mutant.seeds())).distinct().toArray();
+    return IntStream.concat(
+            IntStream.of(Math.min(known, mutant.seeds())), IntStream.rangeClosed(1, mutant.seeds()))
+        .distinct()
+        .toArray();
   }
 }

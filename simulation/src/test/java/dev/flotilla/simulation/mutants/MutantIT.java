@@ -123,7 +123,10 @@ final class MutantIT {
     Files.writeString(target.resolve("mutants.md"), table);
     Files.write(
         target.resolve(Hunt.KNOWN_SEEDS),
-        results.stream().filter(result -> result.seedsToCatch()[0] > 1).map(result -> result.mutant().name() + "=" + result.seedsToCatch()[0]).toList());
+        results.stream()
+            .filter(result -> result.seedsToCatch()[0] > 1)
+            .map(result -> result.mutant().name() + "=" + result.seedsToCatch()[0])
+            .toList());
   }
 
   /** The median, and what it is the median of. */

@@ -10,6 +10,7 @@ import dev.flotilla.launcher.config.TlsFiles;
 import dev.flotilla.launcher.config.Tuning.Limits;
 import dev.flotilla.launcher.config.Tuning.Reads;
 import dev.flotilla.launcher.config.Tuning.Timings;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +71,8 @@ public record PeersDocument(
                 "g1", 1, null, null, nodes.stream().map(ClusterDocument.NodeEntry::name).toList())),
         nodes,
         ClusterDocument.Balancer.of(
-            ClusterConfig.Balancer.of(balancer == null ? freeAddress() : balancer.http)),
+            ClusterConfig.Balancer.of(balancer == null ? freeAddress() : balancer.http),
+            Path.of("")),
         admin,
         insecure,
         tls,
