@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -93,6 +94,11 @@ final class RunCommand implements Callable<Integer> {
 
   @Option(names = "--rate", description = "Open loop: so many operations are due in a second.")
   private @Nullable Double rate;
+
+  @Option(
+      names = "--utilization",
+      description = "Follows each row with an open loop at this part of its rate, as in 0.5.")
+  private @Nullable Double utilization;
 
   @Option(names = "--arrivals", description = "Open loop: fixed distances or poisson.")
   private Arrivals arrivals = Arrivals.FIXED;
@@ -175,27 +181,24 @@ final class RunCommand implements Callable<Integer> {
     List<RunReport.Row> rows = new ArrayList<>();
     RunReport report = report(pace, opened.target(), rows);
     PrintWriter out = spec.commandLine().getOut();
+    Consumer<RunReport.Row> finished =
+        row -> {
+          progress.clear();
+          if (output == OutputFormat.TEXT) {
+            out.print(
+                rows.isEmpty() ? RunTable.head(report) + RunTable.row(row) : RunTable.row(row));
+            out.flush();
+          }
+          rows.add(row);
+        };
     for (Mix mix : workloads) {
-      Distribution drawn = distribution == null ? mix.distribution() : distribution;
       for (int count : clients) {
         progress.begin(mix.label() + " " + count);
-        LoadPlan plan =
-            new LoadPlan(
-                opened.drivers(),
-                count,
-                Math.min(threads, count),
-                OperationSource.mixed(mix, drawn, data, seed),
-                pace,
-                seed,
-                (long) (warmup * 1e9),
-                (long) (seconds * 1e9));
-        RunReport.Row row = RunReport.Row.of(mix.label(), lowerCase(drawn), count, run.run(plan));
-        progress.clear();
-        if (output == OutputFormat.TEXT) {
-          out.print(rows.isEmpty() ? RunTable.head(report) + RunTable.row(row) : RunTable.row(row));
-          out.flush();
+        finished.accept(row(run, opened, data, mix, count, pace));
+        if (utilization != null) {
+          Pace open = open(Math.max(1, utilization * rows.getLast().operationsPerSecond()));
+          finished.accept(row(run, opened, data, mix, count, open));
         }
-        rows.add(row);
       }
     }
     if (output == OutputFormat.JSON) {
@@ -203,6 +206,23 @@ final class RunCommand implements Callable<Integer> {
       out.flush();
     }
     return rows.stream().allMatch(RunReport.Row::isClean) ? 0 : 1;
+  }
+
+  private RunReport.Row row(
+      LoadRun run, DriverOptions.Opened opened, Dataset data, Mix mix, int count, Pace pace)
+      throws IOException, InterruptedException {
+    Distribution drawn = distribution == null ? mix.distribution() : distribution;
+    LoadPlan plan =
+        new LoadPlan(
+            opened.drivers(),
+            count,
+            Math.min(threads, count),
+            OperationSource.mixed(mix, drawn, data, seed),
+            pace,
+            seed,
+            (long) (warmup * 1e9),
+            (long) (seconds * 1e9));
+    return RunReport.Row.of(mix.label(), lowerCase(drawn), count, run.run(plan));
   }
 
   private RunReport report(Pace pace, String target, List<RunReport.Row> rows) {
@@ -235,11 +255,18 @@ final class RunCommand implements Callable<Integer> {
     require("--seconds", seconds, 0.001, Integer.MAX_VALUE);
     require("--warmup", warmup, 0, Integer.MAX_VALUE);
     require("--backlog", backlog, 0, MAX_PER_SECOND);
+    if (utilization != null) {
+      require("--utilization", utilization, 0.01, 1);
+    }
     if (rate == null) {
       return Pace.CLOSED;
     }
     require("--rate", rate, 0.001, MAX_PER_SECOND);
-    return new Pace(rate, arrivals == Arrivals.POISSON, backlog);
+    return open(rate);
+  }
+
+  private Pace open(double perSecond) {
+    return new Pace(perSecond, arrivals == Arrivals.POISSON, backlog);
   }
 
   private void require(String what, double value, double least, double most) {

@@ -111,6 +111,18 @@ class RunCommandTest {
   }
 
   @Test
+  void aUtilizationAddsAnOpenLoopToEachRow() throws IOException {
+    try (FakeFormService service = new FakeFormService(3)) {
+      assertThat(runShortly(service.address(), "--utilization", "0.5", "-o", "json"))
+          .as("%s", err)
+          .isZero();
+    }
+    JsonNode rows = JSON.readTree(out.toString()).path("rows");
+    assertThat(rows.valueStream().map(row -> row.path("openLoop").path("due").asLong() > 0))
+        .containsExactly(false, true);
+  }
+
+  @Test
   void everyWorkloadGoesThroughTheRestProtocol() throws IOException {
     try (FakeRestService service = new FakeRestService()) {
       int exit =
@@ -164,6 +176,7 @@ class RunCommandTest {
           {"--threads", "0"},
           {"--keys", "0"},
           {"--rate", "0"},
+          {"--utilization", "50"},
           {"--backlog", "-1", "--rate", "5"},
           {"--seconds", "0"},
           {"--value-bytes", "-1"},
