@@ -41,7 +41,8 @@
     <!-- Where a module's jar goes; programs have a folder of jars that is their class path. -->
     <jar.directory>${project.build.directory}</jar.directory>
 
-    <!-- -Pfull shows warnings and checks the format. -->
+    <!-- -Pfull shows warnings, checks the format and runs all tests. -->
+    <excludedGroups>slow</excludedGroups>
     <format.phase>none</format.phase>
     <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
 
@@ -98,7 +99,7 @@
     <!-- Most tests run their code too briefly for the optimising compiler to pay. Modules that compute much set 4. -->
     <test.jit.level>1</test.jit.level>
     <!-- JVM options of the tests; override with -Dtest.jvm.args=... -->
-    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g</test.jvm.args>
+    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g -XX:+UseParallelGC -XX:InlineSmallCode=500</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -352,6 +353,10 @@
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
             <argLine>${test.jvm.args} -XX:TieredStopAtLevel=${test.jit.level}</argLine>
+            <environmentVariables>
+              <!-- The servers that these tests start live for seconds. -->
+              <FLOTILLA_JAVA_OPTS>-XX:TieredStopAtLevel=1</FLOTILLA_JAVA_OPTS>
+            </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -551,6 +556,7 @@
       <properties>
         <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
         <format.phase>verify</format.phase>
+        <excludedGroups/>
       </properties>
       <build>
         <plugins>

@@ -173,6 +173,10 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+    </profile>
+
+    <profile>
+      <id>full</id>
       <build>
         <plugins>
           <!-- CycloneDX writes the distribution's software bill of materials, which vulnerability scanners read. -->
@@ -196,14 +200,6 @@
               </execution>
             </executions>
           </plugin>
-        </plugins>
-      </build>
-    </profile>
-
-    <profile>
-      <id>full</id>
-      <build>
-        <plugins>
           <!-- Runs the start script's rehearsal before real processes are tested: they start as users' do, in half the time. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>

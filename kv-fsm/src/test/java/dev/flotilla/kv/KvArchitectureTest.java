@@ -22,6 +22,7 @@ class KvArchitectureTest {
     "org.jspecify..",
     "com.google.protobuf..",
     "com.dynatrace.hash4j.hashing..",
+    "java.nio", // buffers; files and channels are in packages below
     "dev.flotilla.kv..",
     "dev.flotilla.mvcc..",
     "dev.flotilla.proto.kv.v1..",

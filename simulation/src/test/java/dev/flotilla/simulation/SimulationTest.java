@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 class SimulationTest {
   /** The full build sets more. */
-  static final int SEEDS = Integer.getInteger("simulation.seeds", 60);
+  static final int SEEDS = Integer.getInteger("simulation.seeds", 30);
 
   /** With fewer, a mark that is not hit says nothing. */
   private static final int SEEDS_FOR_ALL_MARKS = 300;

@@ -8,10 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The same seeds give the same runs in another virtual machine: nothing depends on its salts. */
+@Tag("slow")
 class TwoJvmsTest {
   private static final long FIRST = 40;
   private static final int SEEDS = Math.max(2, SimulationTest.SEEDS / 50);

@@ -58,11 +58,12 @@ class RocksDbLibraryTest {
                   System.getProperty("java.class.path"),
                   LoadingProcess.class.getName(),
                   root.resolve("native").toString())
-              .inheritIO()
+              .redirectErrorStream(true)
               .start());
     }
     for (Process process : processes) {
-      assertThat(process.waitFor()).isZero();
+      String output = process.inputReader().readAllAsString();
+      assertThat(process.waitFor()).as(output).isZero();
     }
     assertThat(EngineFolders.list(root.resolve("native"))).hasSize(2);
   }

@@ -46,10 +46,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes of a new cluster, in this JVM. */
+@Tag("slow")
 class InitCommandTest {
   private static final long STOP_MILLIS = 5_000;
 

@@ -72,12 +72,14 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A whole cluster with TLS: who may do what, and certificates that change while it works. */
 @Timeout(120)
+@Tag("slow")
 class SecureClusterTest {
   private static final Duration YEAR = Duration.ofDays(365);
 

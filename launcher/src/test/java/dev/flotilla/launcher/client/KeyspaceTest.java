@@ -32,12 +32,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Locks, elections, leases and watches of the Java client, on a real group in this JVM. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("slow")
 class KeyspaceTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   @TempDir private static Path temp;

@@ -53,10 +53,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whoever reaches the ports of a cluster's nodes, and is no part of it, does no harm to it. */
+@Tag("slow")
 class StrangerTest {
   private static final int STRANGER = 999;
   private static final byte[] VALUE = "good".getBytes(StandardCharsets.UTF_8);

@@ -7,9 +7,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster file is refused, or written and read again without a change. */
+@Tag("slow")
 class ClusterYamlFuzzTest {
   private static final String CLUSTER =
       """

@@ -46,6 +46,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What users may do through etcd's API. Everybody here has rights below {@code app/} only. */
@@ -268,6 +269,7 @@ final class EtcdAccessTest {
   }
 
   @Test
+  @Tag("slow")
   void theWatchesOfAllStreamsOfACallerHaveOneLimit() throws InterruptedException {
     WatchRequest large = watch(key("app/" + "x".repeat(3 << 20)), ByteString.EMPTY);
     List<Received<WatchRequest, WatchResponse>> streams = new ArrayList<>();

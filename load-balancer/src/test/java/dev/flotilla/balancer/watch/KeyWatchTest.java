@@ -206,8 +206,8 @@ final class KeyWatchTest {
     Client client = new Client();
     watch("a", client).close();
     world.run();
-    for (int i = 0; i < 70_000; i++) {
-      put("a1", "" + i, 0);
+    for (int i = 0; i < 9_000; i++) {
+      put("a1", "x".repeat(1_000), 0);
     }
     watch("a", client);
     assertThat(client.missed).isEqualTo(1);

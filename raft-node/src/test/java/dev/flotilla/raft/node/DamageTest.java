@@ -11,12 +11,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * H27, H34, H35, H50: a node that finds its disk damaged. It is repaired by its peers, neither
  * voting nor serving until then, or it does not start; and nothing acknowledged is lost.
  */
+@Tag("slow")
 final class DamageTest {
   private static final int GROUP = RuntimeCluster.GROUP;
   private static final int HURT = 3;

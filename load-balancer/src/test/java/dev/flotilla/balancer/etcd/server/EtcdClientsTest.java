@@ -27,12 +27,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** etcd's own clients, unchanged. Those that this machine lacks are skipped. */
 @Timeout(60)
+@Tag("slow")
 final class EtcdClientsTest {
   private final EtcdPort etcd = new EtcdPort();
 
