@@ -43,6 +43,7 @@
 
     <!-- -Pfull shows warnings, checks the format and runs all tests. -->
     <excludedGroups>slow</excludedGroups>
+    <compiler.maxWarnings>1</compiler.maxWarnings>
     <format.phase>none</format.phase>
     <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
 
@@ -543,6 +544,9 @@
                 <!-- The compiler runs for seconds: optimising it costs more than it saves. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
+                <!-- Warnings about sun.misc.Signal cannot be switched off, and the JDK has no other way to handle signals. -->
+                <arg>-Xmaxwarns</arg>
+                <arg>${compiler.maxWarnings}</arg>
               </compilerArgs>
             </configuration>
           </plugin>
@@ -555,6 +559,7 @@
       <id>full</id>
       <properties>
         <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
+        <compiler.maxWarnings>100</compiler.maxWarnings>
         <format.phase>verify</format.phase>
         <excludedGroups/>
       </properties>

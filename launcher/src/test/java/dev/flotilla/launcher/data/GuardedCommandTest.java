@@ -37,7 +37,7 @@ class GuardedCommandTest {
 
   /** It says that it runs, and then only ends by a signal. */
   private String endless(Path file) {
-    return "trap 'echo ended >> "
+    return "exec 2>/dev/null; trap 'echo ended >> "
         + file
         + "; exit 0' TERM; echo runs > "
         + file
