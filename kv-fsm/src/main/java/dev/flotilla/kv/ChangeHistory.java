@@ -48,6 +48,7 @@ final class ChangeHistory {
       changes.truncateFrom(0);
       oldest = appliedIndex + 1;
     }
+    oldest = Math.min(oldest, appliedIndex + 1);
     index = appliedIndex;
   }
 

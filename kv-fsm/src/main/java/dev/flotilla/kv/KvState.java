@@ -36,7 +36,7 @@ final class KvState extends ReplicatedState {
 
   @Override
   protected byte @Nullable [] session(byte[] key) {
-    return sessions.isNew(key) ? null : get(key);
+    return sessions.add(key) ? null : get(key);
   }
 
   /** Replaces a key-value record, and updates the counts and the index in the order of keys. */

@@ -35,8 +35,8 @@ final class SessionFilter {
     complete.set(0, Slots.COUNT, state.applied().index() == 0);
   }
 
-  /** Whether the session is certainly not stored. From now on it may be. */
-  boolean isNew(byte[] key) {
+  /** Adds a session that may be stored from now on. True means that it is certainly new. */
+  boolean add(byte[] key) {
     int slot = KeyCodec.slotOf(key);
     BitSet bits = clients[slot];
     if (bits == null) {

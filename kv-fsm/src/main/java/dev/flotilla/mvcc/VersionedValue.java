@@ -10,7 +10,7 @@ import dev.flotilla.proto.mvcc.v1.KeyValue;
  * A stored value with its revisions.
  *
  * @param revision of the write
- * @param offset of the write within its revision
+ * @param offset position of this write among the writes of its revision
  * @param version number of writes since the key was created
  * @param lease 0 = none
  * @param valueAt offset of the value in {@code bytes}

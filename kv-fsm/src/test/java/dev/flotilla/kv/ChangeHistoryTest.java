@@ -112,6 +112,18 @@ class ChangeHistoryTest {
   }
 
   @Test
+  void nobodyMissesAChangeThatWasWithdrawn() {
+    ChangeHistory small = new ChangeHistory(1_024);
+    small.begin(1);
+    small.put(
+        KeyCodec.data(0, ByteString.copyFromUtf8("k")), 1, ByteString.copyFrom(new byte[1_024]));
+
+    small.reset(0);
+
+    assertThat(small.state().getCompactRevision()).isOne();
+  }
+
+  @Test
   void theHistoryIsBoundedAndSaysSo() {
     long from = replica.machine.applied().index() + 1;
     for (int i = 0; i < 10; i++) {

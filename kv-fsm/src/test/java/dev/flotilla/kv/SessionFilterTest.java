@@ -21,7 +21,7 @@ class SessionFilterTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 4, 64, 512, 513, 700})
   void noStoredSessionIsTakenForNew(int count) {
-    assertThat(load(sessions(count))).noneMatch(filter::isNew);
+    assertThat(load(sessions(count))).noneMatch(filter::add);
   }
 
   @Test
@@ -29,16 +29,16 @@ class SessionFilterTest {
     load(sessions(10));
     List<byte[]> added = sessions(64);
 
-    assertThat(added.stream().filter(filter::isNew)).hasSizeGreaterThan(50);
-    assertThat(added).noneMatch(filter::isNew);
+    assertThat(added.stream().filter(filter::add)).hasSizeGreaterThan(50);
+    assertThat(added).noneMatch(filter::add);
   }
 
   @Test
   void aSnapshotBringsSessionsThatTheFilterHasNotSeen() {
     filter.reset();
-    assertThat(sessions(1)).allMatch(filter::isNew);
+    assertThat(sessions(1)).allMatch(filter::add);
 
-    assertThat(load(sessions(20))).noneMatch(filter::isNew);
+    assertThat(load(sessions(20))).noneMatch(filter::add);
   }
 
   private List<byte[]> sessions(int count) {

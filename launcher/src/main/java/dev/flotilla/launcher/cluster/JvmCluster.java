@@ -37,10 +37,6 @@ public final class JvmCluster implements RunningCluster {
     this.balancer = balancer;
   }
 
-  private static int replicas(ClusterConfig config) {
-    return config.nodes().stream().mapToInt(node -> config.groupsOf(node).size()).sum();
-  }
-
   /**
    * Starts the nodes and the balancer in parallel. When one fails to start, stops the others.
    *
@@ -50,9 +46,7 @@ public final class JvmCluster implements RunningCluster {
   public static JvmCluster start(
       ClusterConfig config, boolean chaos, BalancerInstance.Operator operator, FatalHandler fatal)
       throws IOException {
-    NodeResources shared =
-        NodeResources.create(
-            config.nodes().size(), replicas(config), config.nodes().getFirst().directory());
+    NodeResources shared = NodeResources.create(config, config.nodes());
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();
     List<Future<?>> starts = new ArrayList<>();
     Future<BalancerInstance> balancer;

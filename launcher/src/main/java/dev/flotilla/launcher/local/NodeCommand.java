@@ -173,8 +173,7 @@ public final class NodeCommand implements Callable<Integer> {
         ServerStart.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
     List<ClusterConfig.Group> lost = NodeInstance.lostBy(cluster, self);
-    try (NodeResources resources =
-        NodeResources.create(1, cluster.groupsOf(self).size(), self.directory())) {
+    try (NodeResources resources = NodeResources.create(cluster, List.of(self))) {
       NodeInstance instance = start(cluster, self, resources);
       terminal.line(
           "%s of %s serves: grpc %s, http %s, pid %d"

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.node;
 
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
+import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.net.Network;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +24,10 @@ public record NodeResources(
     Network network, RocksDbResources engines, ExecutorService flushes, int cacheBytes)
     implements AutoCloseable {
 
-  /** The write-back caches of all replicas together may take this fraction of the heap. */
+  /**
+   * The write-back caches of all replicas together may take this fraction of the heap, and so may
+   * their histories.
+   */
   private static final int HEAP_PART = 4;
 
   private static final int MIN_CACHE_BYTES = 256 << 10;
@@ -31,26 +35,33 @@ public record NodeResources(
 
   /**
    * @param nodes in this process. Each needs one event loop, but more loops than processors have no
-   *     use
-   * @param replicas of all these nodes
-   * @param directory for files that the process needs, where the installation cannot hold them
+   *     use. The folder of the first one takes the files that the installation cannot hold
    */
-  public static NodeResources create(int nodes, int replicas, Path directory) throws IOException {
+  public static NodeResources create(ClusterConfig config, List<ClusterConfig.Node> nodes)
+      throws IOException {
     List<Path> folders = new ArrayList<>();
     String installed = System.getProperty("flotilla.native");
     if (installed != null) {
       folders.add(Path.of(installed));
     }
-    folders.add(directory.resolve("native"));
+    folders.add(nodes.getFirst().directory().resolve("native"));
     // Netty unpacks its transport there too; it uses a slower one when it cannot.
     System.setProperty("io.netty.native.workdir", RocksDbLibrary.load(folders).toString());
-    int threads = Math.min(nodes, Math.max(1, Runtime.getRuntime().availableProcessors()));
-    long cacheBytes = Runtime.getRuntime().maxMemory() / HEAP_PART / Math.max(1, replicas);
+    int threads = Math.min(nodes.size(), Math.max(1, Runtime.getRuntime().availableProcessors()));
+    List<ClusterConfig.Group> replicas =
+        nodes.stream().flatMap(node -> config.groupsOf(node).stream()).toList();
+    long withData = replicas.stream().filter(group -> !group.isMeta()).count();
+    long cacheBytes = Runtime.getRuntime().maxMemory() / HEAP_PART / Math.max(1, withData);
     return new NodeResources(
         new Network(threads),
         new RocksDbResources(),
-        flushes(Math.max(1, replicas)),
+        flushes(Math.max(1, replicas.size())),
         Math.clamp(cacheBytes, MIN_CACHE_BYTES, MAX_CACHE_BYTES));
+  }
+
+  /** The group {@code meta} is small and rarely written, so it leaves the memory to the others. */
+  int cacheBytes(ClusterConfig.Group group) {
+    return group.isMeta() ? MIN_CACHE_BYTES : cacheBytes;
   }
 
   /** A replica has at most one flush pending, so the queue has room for all of them. */

@@ -51,12 +51,12 @@ final class StateMachines {
             // A new group starts with the slots that the hash ring gives it.
             case KV ->
                 new KvStateMachine(
-                    engine(directory, KvStateMachine.SCANNED_PREFIX),
+                    engine(group, directory, KvStateMachine.SCANNED_PREFIX),
                     new KvOptions(slots.epoch(), slots.ranges(group.id()), settings),
-                    shared.cacheBytes());
+                    shared.cacheBytes(group));
             case MVCC ->
                 new MvccStateMachine(
-                    engine(directory, MvccStateMachine.SCANNED_PREFIX),
+                    engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
                     group.isMeta() ? META : MvccSettings.DEFAULT);
           };
       open.put(group.id(), machine);
@@ -64,11 +64,11 @@ final class StateMachines {
     };
   }
 
-  private KvEngine engine(String directory, int scannedPrefix) {
+  private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
     return new WriteBackEngine(
         new RocksDbEngine(disk.root(), directory, shared.engines()),
         shared.flushes(),
-        shared.cacheBytes(),
+        shared.cacheBytes(group),
         scannedPrefix);
   }
 

@@ -81,7 +81,7 @@ class InitCommandTest {
                 .formatted(
                     base, base - 1_079, base + 1, base - 1_078, base + 2, base - 1_077, base + 3));
     config = ClusterYaml.read(file, Overrides.none());
-    resources = NodeResources.create(3, 6, temp);
+    resources = NodeResources.create(config, config.nodes());
   }
 
   @AfterEach

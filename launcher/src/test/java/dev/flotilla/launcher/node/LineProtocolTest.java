@@ -43,7 +43,7 @@ class LineProtocolTest {
                 .formatted(base + 1, base + 2, base + 3),
             temp,
             Overrides.none());
-    resources = NodeResources.create(3, 3, temp);
+    resources = NodeResources.create(config, config.nodes());
     for (ClusterConfig.Node node : config.nodes()) {
       NODES.add(
           new NodeInstance(
