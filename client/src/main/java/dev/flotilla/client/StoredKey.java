@@ -35,8 +35,8 @@ public final class StoredKey {
   }
 
   /**
-   * The value's bytes, after {@link Request.Scan#withValues}; empty when it is larger than 64 KiB:
-   * read it with {@link FlotillaClient#get}.
+   * The value; empty unless the scan used {@link Request.Scan#withValues}, or above 64 KiB: read it
+   * with {@link FlotillaClient#get}.
    */
   public Optional<byte[]> value() {
     return Optional.ofNullable(key.value()).map(ByteString::toByteArray);

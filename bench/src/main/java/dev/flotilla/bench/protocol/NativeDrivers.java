@@ -38,11 +38,11 @@ public final class NativeDrivers implements Driver.Factory, AutoCloseable {
   private final Layout layout;
 
   /**
-   * @param cluster the id of the cluster that is meant; null = whichever is there
+   * @param cluster the expected cluster id; null accepts any
    * @param nodes host:port of some nodes' gRPC servers
    * @param threads event loops for all drivers together
    * @param separate whether every connection is a client of its own
-   * @param timeout how long an operation is tried
+   * @param timeout of an operation, including retries
    * @throws IOException when the cluster is not found
    */
   public NativeDrivers(

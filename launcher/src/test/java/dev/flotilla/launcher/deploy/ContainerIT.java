@@ -29,7 +29,7 @@ import org.testcontainers.containers.Container;
  *
  * <pre>
  * deploy/docker/make-base.sh
- * TESTCONTAINERS_RYUK_DISABLED=true mvn -pl launcher -am verify -Dit.test=ContainerIT -Dtest=none
+ * TESTCONTAINERS_RYUK_DISABLED=true mvn -Pfull -pl launcher -am verify -Dit.test=ContainerIT -Dtest=none
  *   -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
  *   -Dflotilla.container.base=flotilla-base:bookworm</pre>
  */

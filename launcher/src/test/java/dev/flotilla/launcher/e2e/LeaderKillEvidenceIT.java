@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * How long a group is without a leader when its leader is killed. A measurement, run on demand:
  *
  * <pre>
- * mvn -pl launcher -am verify -Dit.test=LeaderKillEvidenceIT -Dfailsafe.failIfNoSpecifiedTests=false
+ * mvn -Pfull -pl launcher -am verify -Dit.test=LeaderKillEvidenceIT -Dfailsafe.failIfNoSpecifiedTests=false
  *   -Dsurefire.failIfNoSpecifiedTests=false -Dtest=none -Dflotilla.evidence.kills=20</pre>
  */
 @EnabledIfSystemProperty(named = "flotilla.evidence.kills", matches = "\\d+")

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and read through the balancer. Real processes, real disks, the commands a person would type. A
  * longer run repeats the way there and back:
  *
- * <pre>mvn verify -Dit.test=MembershipIT -Dflotilla.members.rounds=20</pre>
+ * <pre>mvn -Pfull verify -Dit.test=MembershipIT -Dflotilla.members.rounds=20</pre>
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MembershipIT {

@@ -24,7 +24,7 @@ import org.opentest4j.TestAbortedException;
  * a minute:
  *
  * <pre>
- * mvn -pl launcher -am verify -Dit.test=FaultSuiteIT -Dtest=none
+ * mvn -Pfull -pl launcher -am verify -Dit.test=FaultSuiteIT -Dtest=none
  *   -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
  *   -Dflotilla.faults=long</pre>
  *

@@ -50,8 +50,8 @@ final class LogInApi {
         token.matches("[A-Za-z0-9._-]+")
             && gate.access().identify(gate.access().rules(), token).isPresent();
     if (!known) {
-      gate.audit().logInRefused(request.caller(), "nobody has this token");
-      throw HttpProblem.unauthenticated("nobody has this token");
+      gate.audit().logInRefused(request.caller(), "unknown token");
+      throw HttpProblem.unauthenticated("unknown token");
     }
     return cookie(request, token);
   }

@@ -93,7 +93,7 @@ public final class Admission implements ServerInterceptor {
     Caller caller = gate.connect(name(call), principal.orElse(null));
     StatusRuntimeException refusal = null;
     if (token != null && principal.isEmpty()) {
-      gate.audit().logInRefused(caller, "nobody has this token");
+      gate.audit().logInRefused(caller, "unknown token");
       refusal = EtcdErrors.invalidToken();
     } else if (!gate.permits(caller, needed) && principal.isEmpty()) {
       refusal = EtcdErrors.noUser();

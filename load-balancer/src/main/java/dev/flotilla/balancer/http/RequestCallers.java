@@ -46,18 +46,18 @@ final class RequestCallers {
   /**
    * The caller of a request.
    *
-   * @throws HttpProblem 401, 403, or 503 while nobody knows who may do what
+   * @throws HttpProblem 401, 403, or 503 until the access rules are loaded
    */
   Caller of(HttpHeaders headers, Level needed, String path) {
     AccessRules rules = gate.access().rules();
     if (!rules.isKnown() && needed != Level.ANYONE) {
-      throw HttpProblem.overloaded(503, "the balancer has not read yet who may do what");
+      throw HttpProblem.overloaded(503, "the balancer has not loaded the access rules yet");
     }
-    // Some proxies add a line of their own below the caller's.
+    // Some proxies append a second header; only the last one is trusted.
     List<String> addresses =
         proxies.contains(connection.address()) ? headers.getAll("X-Forwarded-For") : List.of();
     String forwarded = addresses.isEmpty() ? null : addresses.getLast();
-    // A page for everybody also takes a token that has ended, or nobody could log in again.
+    // Public pages ignore credentials, so an expired token cannot block the login.
     String credentials = rules.isOpen() || needed == Level.ANYONE ? null : credentials(headers);
     if (rules != lastRules
         || last.hasExpired()
@@ -104,8 +104,8 @@ final class RequestCallers {
     return gate.access()
         .identify(rules, credentials)
         .orElseThrow(() -> {
-          gate.audit().logInRefused(connection, "nobody has this token");
-          return HttpProblem.unauthenticated("nobody has this token, or it has expired");
+          gate.audit().logInRefused(connection, "unknown token");
+          return HttpProblem.unauthenticated("the token is unknown or has expired");
         });
   }
 

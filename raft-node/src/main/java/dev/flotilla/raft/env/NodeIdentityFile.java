@@ -31,12 +31,12 @@ public final class NodeIdentityFile {
   }
 
   /**
-   * Reads the file, or creates it with a new incarnation.
+   * Reads the file, or creates it with a new incarnation (a random id of this folder).
    *
    * @param clusterId without line breaks
    * @param random draws the incarnation
-   * @param dataFolders folders that exist only after a node has run here; a folder that has one of
-   *     them but no identity file is refused
+   * @param dataFolders subfolders that a node creates; if one exists without an identity file,
+   *     opening fails
    * @throws NodeIdentityException when the folder belongs to another node or cluster, or the file
    *     is damaged
    */
@@ -117,8 +117,7 @@ public final class NodeIdentityFile {
               Integer.parseInt(value(lines.get(2), "node")),
               Long.parseUnsignedLong(value(lines.get(3), "incarnation"), 16));
     } catch (NumberFormatException e) {
-      throw new NodeIdentityException(
-          FILE_NAME + " holds no number where one belongs: " + e.getMessage());
+      throw new NodeIdentityException(FILE_NAME + " has an invalid number: " + e.getMessage());
     }
     if (!found.clusterId().equals(clusterId)) {
       throw new NodeIdentityException(

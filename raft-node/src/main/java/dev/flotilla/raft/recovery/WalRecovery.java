@@ -60,7 +60,7 @@ final class WalRecovery {
   }
 
   /**
-   * @param hadLog whether the node had a log here before, so that a missing one is lost
+   * @param hadLog whether the node had a log here before, so that a missing log means lost data
    * @throws LogDamagedException when the log is damaged and no peer can repair it
    */
   WriteAheadLog open(boolean hadLog, BackgroundWork background) throws IOException {
@@ -68,12 +68,12 @@ final class WalRecovery {
       find(group);
     }
     if (hadLog && !WriteAheadLog.exists(disk, WAL)) {
-      giveUp(specs.keySet(), "its log is gone", Map.of());
+      resetIdentities(specs.keySet(), "its log is gone", Map.of());
     }
     WriteAheadLog wal = openRepaired(background);
     try {
       for (ReplicaSpec spec : specs.values()) {
-        settle(spec, wal);
+        reconcile(spec, wal);
       }
       return wal;
     } catch (IOException | RuntimeException e) {
@@ -138,7 +138,7 @@ final class WalRecovery {
       for (int group : lost) {
         known.put(group, repair.hardState(group));
       }
-      giveUp(lost, "a part of its log is damaged (" + damage.getMessage() + ")", known);
+      resetIdentities(lost, "a part of its log is damaged (" + damage.getMessage() + ")", known);
       repair.replaceLog(options.wal());
       log.warn(
           "{}: the log is repaired: groups {} lost nothing, groups {} rejoin",
@@ -148,7 +148,7 @@ final class WalRecovery {
     }
   }
 
-  private void giveUp(Set<Integer> groups, String reason, Map<Integer, HardState> known)
+  private void resetIdentities(Set<Integer> groups, String reason, Map<Integer, HardState> known)
       throws IOException {
     for (int group : groups) {
       ReplicaSpec spec = specs.get(group);
@@ -182,9 +182,9 @@ final class WalRecovery {
   }
 
   /** Makes a group's folder and log agree, wherever a crash interrupted an earlier start. */
-  private void settle(ReplicaSpec spec, WriteAheadLog wal) throws IOException {
+  private void reconcile(ReplicaSpec spec, WriteAheadLog wal) throws IOException {
     int group = spec.group();
-    discardRefuted(group, wal);
+    discardDivergedLog(group, wal);
     boolean logged = wal.group(group).isPresent();
     ReplicaFolder folder = folders.get(group);
     if (folder == null) {
@@ -199,12 +199,12 @@ final class WalRecovery {
     if (!logged) {
       boolean promised = !folder.hardState().equals(HardState.INITIAL);
       if (promised && !folder.isRejoiningAnew()) {
-        giveUp(Set.of(group), "the log does not hold it any more", Map.of());
+        resetIdentities(Set.of(group), "the group is missing from the write-ahead log", Map.of());
       }
       Membership first = folder.isRejoining() ? Membership.EMPTY : spec.bootstrap();
       wal.create(group, new SnapshotMeta(0, 0, first));
     } else if (spec.isNew() && wasNeverContacted(folder, wal.group(group).orElseThrow())) {
-      log.info("{}: has waited for a group that is new, as it is told now", name(group));
+      log.info("{}: was waiting to join, but the group is declared new", name(group));
       folder.rejoined();
       wal.remove(group);
       wal.create(group, new SnapshotMeta(0, 0, spec.bootstrap()));
@@ -218,21 +218,21 @@ final class WalRecovery {
   }
 
   /** A replica whose log differs from its group's begins again as a new one. */
-  private void discardRefuted(int group, WriteAheadLog wal) throws IOException {
+  private void discardDivergedLog(int group, WriteAheadLog wal) throws IOException {
     ReplicaFolder folder = folders.get(group);
     if (folder == null || !folder.isLogRefuted()) {
       return;
     }
     Optional<GroupLog> refuted = wal.group(group);
-    giveUp(
+    resetIdentities(
         Set.of(group),
-        "a quorum of its group has another log",
+        "its log differs from that of a quorum",
         refuted.map(found -> Map.of(group, found.hardState())).orElse(Map.of()));
     if (refuted.isPresent()) {
       wal.remove(group);
       wal.sync();
     }
-    folder.discardRefuted();
+    folder.discardDivergedLog();
   }
 
   /**
@@ -254,7 +254,7 @@ final class WalRecovery {
     }
     if (a.vote() != b.vote() && a.vote() != HardState.NO_VOTE && b.vote() != HardState.NO_VOTE) {
       throw new ReplicaDamagedException(
-          "%s: in term %s it voted for node %s by its folder and for node %s by its log"
+          "%s: conflicting votes in term %s: its folder says node %s, its log says node %s"
               .formatted(name, a.term(), a.vote(), b.vote()));
     }
     return a.vote() == HardState.NO_VOTE ? b : a;

@@ -192,7 +192,7 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /** Removes what a refuted log led to. Called when neither the log nor the identity is left. */
-  public void discardRefuted() throws IOException {
+  public void discardDivergedLog() throws IOException {
     disk.deleteRecursively(snapshots());
     setStateAside();
     disk.delete(path + REFUTED_MARK);

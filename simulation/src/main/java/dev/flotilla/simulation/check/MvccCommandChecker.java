@@ -17,16 +17,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Compares the commands of an ordered store with its model: results, revisions, leases that end. So
- * whatever the store does, it does as if each command were executed once, in the order of the log.
+ * Checks against a model that the MVCC store executes each command once, in log order. It compares
+ * results, revisions and expired leases.
  */
 public final class MvccCommandChecker implements CommandChecker {
-  private record Caller(long high, long low, long seq) {}
+  private record CommandId(long high, long low, long seq) {}
 
   private final int group;
   private final Marks marks;
   private final MvccModel model = new MvccModel();
-  private final Map<Caller, CommandResult> answers = new HashMap<>();
+  private final Map<CommandId, CommandResult> answers = new HashMap<>();
 
   public MvccCommandChecker(int group, Marks marks) {
     this.group = group;
@@ -61,8 +61,8 @@ public final class MvccCommandChecker implements CommandChecker {
       marks.hit(Mark.SESSION_EXPIRED);
       return;
     }
-    Caller caller =
-        new Caller(command.getClientIdHigh(), command.getClientIdLow(), command.getSeq());
+    CommandId caller =
+        new CommandId(command.getClientIdHigh(), command.getClientIdLow(), command.getSeq());
     CommandResult first = answers.putIfAbsent(caller, result);
     if (first == null) {
       compare(index, command, result);

@@ -19,8 +19,9 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 
 /**
- * A client of one group, with one operation at a time. Results of commands are compared when they
- * are applied; here, what the client was told is compared with what was known before it asked.
+ * A client of one group, with one operation at a time. Results of commands are checked when they
+ * are applied. This class checks that no reply is older than what was acknowledged before its
+ * request.
  */
 final class MvccClient extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 700;

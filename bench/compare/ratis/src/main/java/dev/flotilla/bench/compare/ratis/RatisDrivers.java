@@ -6,7 +6,7 @@ import dev.flotilla.bench.driver.Driver;
 import java.util.List;
 import org.apache.ratis.protocol.RaftGroup;
 
-/** One client for all operations under way, or a client for each. */
+/** Drivers for Apache Ratis: concurrent operations share one client, or each has its own. */
 public final class RatisDrivers implements SystemDrivers {
 
   @Override
