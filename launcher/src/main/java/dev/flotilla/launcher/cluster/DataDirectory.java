@@ -22,6 +22,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -213,16 +214,38 @@ public final class DataDirectory {
 
   /** Refuses a directory that contains files of other programs. */
   private void requireEmpty() throws IOException {
+    Optional<String> name = entryOtherThan(List.of());
+    if (name.isPresent()) {
+      throw CommandFailure.badConfiguration(
+          "%s is not empty (it holds %s) and has no %s in it."
+              .formatted(path, name.get(), CONFIG_NAME),
+          "Choose another --data-dir.");
+    }
+  }
+
+  /** Refuses a directory that {@link #prepare} would refuse after {@link #clear}. */
+  public void requireOnlyDataOf(ClusterConfig stored) throws IOException {
+    Optional<String> name = entryOtherThan(dataOf(stored));
+    if (name.isPresent()) {
+      throw CommandFailure.badConfiguration(
+          "%s holds %s, which is not the cluster's data. Nothing was deleted."
+              .formatted(path, name.get()),
+          "A new cluster needs an empty directory. Move that away, or choose another --data-dir.");
+    }
+  }
+
+  /** Locks and logs do not count. */
+  private Optional<String> entryOtherThan(List<Path> known) throws IOException {
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
       for (Path entry : entries) {
         String name = String.valueOf(entry.getFileName());
-        if (!List.of(LOCK_NAME, CONFIG_LOCK_NAME, "logs").contains(name)) {
-          throw CommandFailure.badConfiguration(
-              path + " is not empty (it holds " + name + ") and has no " + CONFIG_NAME + " in it.",
-              "Choose another --data-dir.");
+        if (!known.contains(entry)
+            && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, "logs").contains(name)) {
+          return Optional.of(name);
         }
       }
     }
+    return Optional.empty();
   }
 
   private static String newClusterId() {
@@ -250,20 +273,22 @@ public final class DataDirectory {
     if (found.isEmpty()) {
       return false;
     }
-    ClusterConfig stored = found.get();
-    for (ClusterConfig.Node node : stored.nodes()) {
-      if (node.directory().startsWith(path) && !node.directory().equals(path)) {
-        FileTree.delete(node.directory());
-      }
-    }
-    ClusterConfig.Tls tls = stored.security().tls();
-    if (tls != null && tls.directory().startsWith(path) && !tls.directory().equals(path)) {
-      FileTree.delete(tls.directory());
-    }
-    FileTree.delete(stored.logDirectory());
-    for (String name : List.of(ClusterFile.NAME, CONFIG_NAME)) {
-      Files.deleteIfExists(path.resolve(name));
+    for (Path data : dataOf(found.get())) {
+      FileTree.delete(data);
     }
     return true;
+  }
+
+  /** The cluster file is last, so that an interrupted deletion can be repeated. */
+  private List<Path> dataOf(ClusterConfig stored) {
+    List<Path> data = new ArrayList<>();
+    stored.nodes().forEach(node -> data.add(node.directory()));
+    ClusterConfig.Tls tls = stored.security().tls();
+    if (tls != null) {
+      data.add(tls.directory());
+    }
+    data.removeIf(folder -> !folder.startsWith(path) || folder.equals(path));
+    data.addAll(List.of(stored.logDirectory(), path.resolve(ClusterFile.NAME), configFile()));
+    return data;
   }
 }

@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -202,8 +203,12 @@ public final class UpCommand implements Callable<Integer> {
 
   /** Deletes the data; returns whether there was any. The caller holds the directory's lock. */
   static boolean clear(DataDirectory directory) throws IOException {
-    // A joined node that still runs needs its files.
-    directory.stored().ifPresent(Preflight::requireFreePorts);
+    Optional<ClusterConfig> stored = directory.stored();
+    if (stored.isPresent()) {
+      // A joined node that still runs needs its files.
+      Preflight.requireFreePorts(stored.get());
+      directory.requireOnlyDataOf(stored.get());
+    }
     return directory.clear();
   }
 
