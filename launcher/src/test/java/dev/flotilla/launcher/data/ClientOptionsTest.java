@@ -11,6 +11,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.options.ClusterOption;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
@@ -80,5 +81,22 @@ class ClientOptionsTest {
     assertThat(ClusterOption.parse("10.0.0.9:8080")).hasToString("http://10.0.0.9:8080");
     assertThatThrownBy(() -> ClusterOption.parse("ftp://db.example"))
         .isInstanceOf(CommandFailure.class);
+  }
+
+  @Test
+  void commandsThatTalkToNodesSayAtOnceThatATokenIsNotEnough(@TempDir Path folder)
+      throws Exception {
+    String token = Files.writeString(folder.resolve("token"), "secret").toString();
+    for (String command : List.of("lock", "elect", "watch", "export", "import")) {
+      try (FakeBalancer balancer = new FakeBalancer()) {
+        balancer.answerNext("GET", 401, "{}");
+        CommandRun refused = new CommandRun();
+        // The file's path also serves as the name, the prefix and the file to import.
+        assertThat(refused.run(command, token, "-c", balancer.url(), "--token-file", token))
+            .isEqualTo(ExitCode.FAILED);
+        assertThat(refused.err()).contains("does not use your token", "--ca and --cert");
+        assertThat(balancer.requests).containsExactly("GET /v1/layout");
+      }
+    }
   }
 }
