@@ -3,6 +3,7 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.client.discovery.BalancerSource;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.config.ClusterConfig;
@@ -22,6 +23,8 @@ import picocli.CommandLine.Option;
 
 /** Options of commands that talk to a balancer. */
 public final class ClientOptions {
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
   @Mixin private ClusterOption cluster = new ClusterOption();
 
   @Mixin private TlsOptions tls = new TlsOptions();
@@ -51,8 +54,16 @@ public final class ClientOptions {
    *
    * @throws CommandFailure when there is no cluster
    */
-  FlotillaClient connect() {
+  FlotillaClient connect(Terminal terminal) {
+    warnOfUnusedToken(terminal);
     Balancer to = balancer();
+    if (tls.files(to.certificates()).isEmpty()
+        && new KvClient(to.url(), PROBE_TIMEOUT, tls.context(to.certificates()))
+            .needsLogIn(BalancerSource.PATH)) {
+      throw CommandFailure.failed(
+          "The cluster requires a login. This command talks to the nodes, which take no token.",
+          "It needs a cluster with TLS, and --ca and --cert.");
+    }
     try {
       FlotillaClientBuilder builder = FlotillaClient.builder(to.url().toString()).timeout(timeout);
       tls.files(to.certificates())
@@ -65,6 +76,12 @@ public final class ClientOptions {
               ? "This command talks to the nodes, which take no token. It needs --ca and --cert."
               : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
+    }
+  }
+
+  void warnOfUnusedToken(Terminal terminal) {
+    if (token.token() != null) {
+      terminal.problem("warning: this command does not use your token");
     }
   }
 

@@ -63,7 +63,7 @@ public final class ElectCommand implements Callable<Integer> {
           "The others need a VALUE, which stands before --.",
           "As in: flotilla elect %s 10.0.0.7:9000 -- %s".formatted(name, value));
     }
-    try (FlotillaClient client = options.connect()) {
+    try (FlotillaClient client = options.connect(terminal)) {
       if (value == null) {
         return show(client.keyspace().leader(name));
       }

@@ -50,7 +50,7 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (FlotillaClient client = options.connect()) {
+    try (FlotillaClient client = options.connect(terminal)) {
       OutputStream out = new BufferedOutputStream(terminal.out(), 64 << 10);
       Iterable<StoredKey> keys = client.scan(Request.scan(prefix).withValues())::iterator;
       for (StoredKey key : keys) {

@@ -109,7 +109,7 @@ public final class ImportCommand implements Callable<Integer> {
 
   private int readFile() throws IOException {
     try (InputStream in = ValueInput.open(file, ValueInput::standardInput);
-        FlotillaClient client = options.connect()) {
+        FlotillaClient client = options.connect(terminal)) {
       FileImport.Counts keys = new FileImport(client, ifAbsent).read(in);
       options.print(
           terminal,
@@ -127,6 +127,7 @@ public final class ImportCommand implements Callable<Integer> {
     if (file != null || ifAbsent) {
       throw CommandFailure.usage("--etcd takes neither a file nor --if-absent.", "");
     }
+    options.warnOfUnusedToken(terminal);
     ManagedChannel source = channel(from.url);
     ManagedChannel target = channel(target(from));
     try {

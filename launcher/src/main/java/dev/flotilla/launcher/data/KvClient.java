@@ -253,6 +253,17 @@ public final class KvClient {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
+  /** Whether the balancer answers a GET with 401. False when it does not answer. */
+  boolean needsLogIn(String path) {
+    try {
+      Response response = exchange("GET", path, Map.of(), NOTHING);
+      response.connection.disconnect();
+      return response.status == 401;
+    } catch (CommandFailure noAnswer) {
+      return false;
+    }
+  }
+
   private Answer send(
       String key, String method, String path, Map<String, String> headers, byte[] body) {
     Response response = exchange(method, path, headers, body);

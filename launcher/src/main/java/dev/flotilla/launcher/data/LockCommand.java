@@ -56,7 +56,7 @@ public final class LockCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (FlotillaClient client = options.connect()) {
+    try (FlotillaClient client = options.connect(terminal)) {
       Optional<Lock> taken =
           timeout == null
               ? Optional.of(client.keyspace().lock(name))
