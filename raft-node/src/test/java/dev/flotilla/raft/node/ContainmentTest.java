@@ -2,6 +2,8 @@ package dev.flotilla.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.ErrorCode;
@@ -14,7 +16,10 @@ import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.core.Message;
 import dev.flotilla.raft.wire.MessageCodec;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** H30: what fails stops, loudly, and nothing else with it. */
@@ -82,6 +87,28 @@ final class ContainmentTest {
       Reply refused = cluster.awaitReply(cluster.command(follower, "set a 2"));
       assertThat(refused.getError()).isEqualTo(ErrorCode.ERROR_CODE_REPLICA_FAILED);
       cluster.write("set a 3");
+    }
+  }
+
+  @Test
+  void aPassThatFailsEndsEachOperatorRequestOnce() throws IOException {
+    try (RuntimeCluster cluster = new RuntimeCluster(1, 1, 2)) {
+      cluster.startAll();
+      NodeRuntime node = cluster.nodes.get(1).assembly();
+      ChangeMembersRequest change = ChangeMembersRequest.newBuilder().setGroup(99).build();
+      List<String> ends = new ArrayList<>();
+      node.changeMembers(change, end -> ends.add(end.getMessage()));
+      // The loop throws when it looks up the group null.
+      CompletableFuture<NodeStatus> failing = node.statusOf(Collections.singleton(null));
+      CompletableFuture<NodeStatus> behind = node.status(false);
+      node.changeMembers(change, end -> ends.add(end.getMessage()));
+
+      cluster.step();
+
+      assertThat(cluster.nodes.get(1).fatal).hasSize(1);
+      assertThat(failing).isCompletedExceptionally();
+      assertThat(behind).isCompletedExceptionally();
+      assertThat(ends).containsExactly("this node does not host group 99", "this node failed");
     }
   }
 }
