@@ -37,7 +37,7 @@ public final class EventQueue implements ApplyEvent.Listener {
   /** The input of one pass. Reused. */
   static final class Delivery {
     final ArrayList<ApplyEvent> applies = new ArrayList<>();
-    final ArrayList<LoopEvent> events = new ArrayList<>();
+    final ArrayDeque<LoopEvent> events = new ArrayDeque<>();
     final ArrayList<PeerBatch> peers = new ArrayList<>();
     final ArrayList<ClientCall> calls = new ArrayList<>();
 

@@ -127,7 +127,7 @@ public final class NodeLoop {
     try {
       checkDisk();
       delivery.applies.forEach(this::handle);
-      delivery.events.forEach(this::handle);
+      handleEvents();
       delivery.peers.forEach(this::receive);
       for (Replica replica : replicas.values()) {
         replica.tick();
@@ -164,6 +164,14 @@ public final class NodeLoop {
     context.replies.flush();
     context.metrics.busyNanos.addAndGet(context.clock.nanoTime() - startedNanos);
     return nanosToNextPass();
+  }
+
+  /** Removes each event once it is handled: after a failure, {@link #abandon} refuses the rest. */
+  private void handleEvents() {
+    while (!delivery.events.isEmpty()) {
+      handle(delivery.events.getFirst());
+      delivery.events.removeFirst();
+    }
   }
 
   private void handle(ApplyEvent event) {
@@ -397,20 +405,16 @@ public final class NodeLoop {
     for (Replica replica : replicas.values()) {
       replica.close(error, message);
     }
-    for (ClientCall call : delivery.calls) {
-      context.replies.notApplied(call, error, message);
-    }
     do {
-      delivery.clear();
-      queue.drainInto(delivery);
+      queue.drainInto(delivery); // adds to what a failed pass has left
       for (ClientCall call : delivery.calls) {
         context.replies.notApplied(call, error, message);
       }
       for (LoopEvent event : delivery.events) {
         refuse(event, message);
       }
+      delivery.clear();
     } while (!queue.isEmpty());
-    delivery.clear();
     leaderRequests.forEach(asked -> refuse(asked, message));
     leaderRequests.clear();
     transfers.close();
@@ -424,8 +428,14 @@ public final class NodeLoop {
   private static void refuse(LoopEvent event, String message) {
     IllegalStateException stopped = new IllegalStateException(message);
     switch (event) {
-      case LoopEvent.ChangeRequested asked ->
+      case LoopEvent.ChangeRequested asked -> {
+        try {
           asked.listener().progress(MembershipChanges.refusal(message));
+        } catch (RuntimeException e) {
+          // This listener may be why the pass failed. The node must still stop.
+          log.warn("the listener of a membership change failed", e);
+        }
+      }
       case LoopEvent.StatusRequested asked -> asked.answer().completeExceptionally(stopped);
       case LoopEvent.LeaderRequested asked -> asked.answer().completeExceptionally(stopped);
       case LoopEvent.TransferRequested asked -> asked.answer().completeExceptionally(stopped);
