@@ -343,6 +343,19 @@ class FlotillaClientTest {
     }
   }
 
+  @Test
+  void aClosedWatchEndsAndCanBeContinued() throws Exception {
+    ShardedWatch watch = client.watch("closed-");
+    assertThat(watch.next(Duration.ZERO)).isEmpty();
+    AutoCloseable.class.cast(watch).close();
+    client.put("closed-1", "v");
+
+    assertThatThrownBy(() -> watch.next(Duration.ZERO))
+        .isInstanceOf(NotAppliedException.class)
+        .hasMessageContaining("the watch is closed");
+    assertThat(client.watch("closed-", watch.position()).next(Duration.ofSeconds(10))).hasSize(1);
+  }
+
   private static String text(Change change) {
     return change.key()
         + (change instanceof Change.Put put ? " " + put.entry().text() : " deleted");
