@@ -10,14 +10,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the changes of keys: each change of a key once and in order, deletes and expiry included.
- * Changes of different keys may come in another order than they happened. Needs no closing: what it
- * has asked for ends by itself. Not thread-safe.
+ * Changes of different keys may come in another order than they happened. Without {@link #close},
+ * its polls end by themselves. Not thread-safe.
  *
  * {@snippet :
  * ShardedWatch watch = client.watch("user:");
@@ -28,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }
  */
-public final class ShardedWatch {
+public final class ShardedWatch implements AutoCloseable {
   /** How long a group is polled when nobody calls {@link #next} any more. */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
@@ -46,17 +49,16 @@ public final class ShardedWatch {
       this.next = watch.revision();
     }
 
-    CompletableFuture<List<Change>> ask() {
+    CompletableFuture<List<Change>> ask(Executor polls) {
       if (poll == null) {
-        poll =
-            CompletableFuture.supplyAsync(
-                () -> watch.next(POLL_TIMEOUT), Thread::startVirtualThread);
+        poll = CompletableFuture.supplyAsync(() -> watch.next(POLL_TIMEOUT), polls);
       }
       return poll;
     }
   }
 
   private final Map<Integer, Part> parts = new TreeMap<>();
+  private final ExecutorService polls = Executors.newVirtualThreadPerTaskExecutor();
 
   /**
    * @param groups requests to the groups, by id
@@ -101,13 +103,16 @@ public final class ShardedWatch {
    * @return empty when none was seen in time
    * @throws NotAppliedException with the reason {@code INVALID} when changes since {@link
    *     #position} are forgotten: begin a new watch, then list the keys. With {@code UNAVAILABLE}
-   *     when the thread is interrupted or the client is closed
+   *     when the thread is interrupted, or the watch or the client is closed
    */
   public List<Change> next(Duration timeout) {
+    if (polls.isShutdown()) {
+      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "the watch is closed");
+    }
     long startNanos = System.nanoTime();
     while (true) {
       CompletableFuture<?>[] asked =
-          parts.values().stream().map(Part::ask).toArray(CompletableFuture[]::new);
+          parts.values().stream().map(part -> part.ask(polls)).toArray(CompletableFuture[]::new);
       long leftNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
       try {
         CompletableFuture.anyOf(asked).get(Math.max(0, leftNanos), TimeUnit.NANOSECONDS);
@@ -131,6 +136,20 @@ public final class ShardedWatch {
         return changes;
       }
     }
+  }
+
+  /**
+   * Stops polling the groups now, instead of up to 30 s later. {@link #position} stays valid.
+   *
+   * {@snippet :
+   * try (ShardedWatch watch = client.watch("user:")) {
+   *   System.out.println(watch.next(Duration.ofSeconds(10)));
+   * }
+   * }
+   */
+  @Override
+  public void close() {
+    polls.shutdownNow();
   }
 
   private static List<Change> take(Part part, CompletableFuture<List<Change>> poll) {

@@ -344,10 +344,10 @@ class FlotillaClientTest {
   }
 
   @Test
-  void aClosedWatchEndsAndCanBeContinued() throws Exception {
+  void aClosedWatchEndsAndCanBeContinued() {
     ShardedWatch watch = client.watch("closed-");
     assertThat(watch.next(Duration.ZERO)).isEmpty();
-    AutoCloseable.class.cast(watch).close();
+    watch.close();
     client.put("closed-1", "v");
 
     assertThatThrownBy(() -> watch.next(Duration.ZERO))
