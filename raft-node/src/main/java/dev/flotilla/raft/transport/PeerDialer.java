@@ -87,11 +87,8 @@ final class PeerDialer<M extends MessageLite> {
       return;
     }
     busy = true;
-    if (dialsFirst) {
-      dial();
-    } else {
-      later(backoff.nextNanos());
-    }
+    // Never in this call: linkDown is called under the link's lock.
+    later(dialsFirst ? 0 : backoff.nextNanos());
   }
 
   private void later(long pauseNanos) {
@@ -106,7 +103,7 @@ final class PeerDialer<M extends MessageLite> {
     if (closed) {
       return;
     }
-    if (!dialsFirst && link.isUp()) {
+    if (link.isUp()) {
       // The other node has connected. A call of linkDown reports the end of its stream.
       busy = false;
       return;
@@ -115,7 +112,6 @@ final class PeerDialer<M extends MessageLite> {
     channel = dialed;
     PeerLink<M>.Incoming stream = link.newStream(loop, true);
     link.type().open(dialed, new Inbound(stream, () -> ended(dialed, stream)));
-    stream.greet();
   }
 
   private void ended(ManagedChannel dialed, PeerLink<M>.Incoming stream) {
@@ -169,6 +165,7 @@ final class PeerDialer<M extends MessageLite> {
   private final class Inbound implements ClientResponseObserver<M, M> {
     private final PeerLink<M>.Incoming incoming;
     private final Runnable end;
+    private boolean connected;
 
     Inbound(PeerLink<M>.Incoming incoming, Runnable end) {
       this.incoming = incoming;
@@ -177,8 +174,17 @@ final class PeerDialer<M extends MessageLite> {
 
     @Override
     public void beforeStart(ClientCallStreamObserver<M> outgoing) {
-      outgoing.setOnReadyHandler(incoming::onReady);
+      outgoing.setOnReadyHandler(() -> execute(this::onReady));
       incoming.begin(outgoing, end);
+    }
+
+    /** Greets only once connected, so that a dial that hangs does not block the peer's stream. */
+    private void onReady() {
+      if (!connected) {
+        connected = true;
+        incoming.greet();
+      }
+      incoming.onReady();
     }
 
     @Override

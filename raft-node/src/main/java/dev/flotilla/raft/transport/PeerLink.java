@@ -50,6 +50,7 @@ final class PeerLink<M extends MessageLite> {
 
   // Guarded by this.
   private @Nullable Incoming established;
+  private @Nullable Incoming awaitingAnswer;
   private int open;
   private boolean closed;
   private String lastProblem = "";
@@ -111,9 +112,23 @@ final class PeerLink<M extends MessageLite> {
     if (closed) {
       return Optional.of(Status.UNAVAILABLE.withDescription("closing"));
     }
-    return established != null && established.dialedByLowerId() && !stream.dialedByLowerId()
+    Incoming rival = established == null ? awaitingAnswer : established;
+    return rival != null && rival.dialedByLowerId() && !stream.dialedByLowerId()
         ? Optional.of(Status.ALREADY_EXISTS.withDescription("connected already"))
         : Optional.empty();
+  }
+
+  /**
+   * Whether a dialed stream may greet. At the peer, its greeting would replace a working stream.
+   * Once it has greeted, the peer may establish it at any time, so it counts in {@link
+   * #objectionTo}.
+   */
+  private synchronized boolean beginGreeting(Incoming stream) {
+    if (closed || established != null || !stream.counted) {
+      return false;
+    }
+    awaitingAnswer = stream;
+    return true;
   }
 
   private synchronized Optional<Status> establish(Incoming incoming) {
@@ -124,6 +139,7 @@ final class PeerLink<M extends MessageLite> {
     Incoming older = established;
     current = incoming.stream;
     established = incoming;
+    awaitingAnswer = null;
     if (older != null) {
       older.stream.end(Status.ABORTED.withDescription("replaced by a newer stream"));
       // gRPC does not report the end of a stream that this node's server ended.
@@ -149,6 +165,9 @@ final class PeerLink<M extends MessageLite> {
   private synchronized void release(Incoming ended) {
     ended.stream.lost();
     discount(ended);
+    if (awaitingAnswer == ended) {
+      awaitingAnswer = null;
+    }
     if (current == ended.stream) {
       current = null;
       established = null;
@@ -224,6 +243,10 @@ final class PeerLink<M extends MessageLite> {
 
     /** Sends this node's greeting. The dialing side greets first. */
     void greet() {
+      if (dialed && !beginGreeting(this)) {
+        end(Status.CANCELLED.withDescription("no longer needed"));
+        return;
+      }
       stream.greet(type.greeting(shared.handshake.greeting(peer)));
     }
 
