@@ -28,7 +28,7 @@ final class ChangeBuffer {
   private long first;
   private long end;
 
-  /** The bytes that a change takes. */
+  /** Encoded size of a change, in bytes. */
   static int sizeOf(ByteString key, @Nullable ByteString value) {
     return sizeOf(key.size(), value == null ? 0 : value.size());
   }
@@ -48,7 +48,7 @@ final class ChangeBuffer {
   void add(long index, ByteString key, long revision, @Nullable ByteString value) {
     int size = sizeOf(key, value);
     while (bytes() + size > buffer.capacity()) {
-      // With the content in both halves, every position finds its bytes.
+      // Copy the content into both halves, so that existing positions stay valid.
       buffer = ByteBuffer.allocate(2 * buffer.capacity()).put(buffer.array()).put(buffer.array());
     }
     buffer

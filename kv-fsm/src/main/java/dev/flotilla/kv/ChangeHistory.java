@@ -14,12 +14,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest changes of a group's keys, for those who watch. They are in memory only, so they cost
- * a write next to nothing. Every replica applies the same entries and so has the same changes: a
- * watcher may go on at any of them. After a restart a replica has those that it applies again, and
- * newer ones.
+ * The recent key changes of a group, for watchers. Kept in memory only, so writes stay cheap. All
+ * replicas apply the same entries, so a watcher can resume at any replica. After a restart the
+ * history starts at the first replayed entry.
  *
- * <p>A position is the index of a log entry. All changes of an entry belong together.
+ * <p>A position is a log index. All changes of an entry share one position.
  */
 final class ChangeHistory {
   private static final int MAX_PAGE_EVENTS = 1_000;
@@ -31,7 +30,7 @@ final class ChangeHistory {
   /** The entry being applied, or the last one. */
   private long index;
 
-  /** All changes from this entry on are here. */
+  /** The history is complete from this index on. */
   private long oldest = 1;
 
   ChangeHistory(int maxBytes) {
@@ -39,8 +38,8 @@ final class ChangeHistory {
   }
 
   /**
-   * The state is now that of this entry, because it was loaded or entries were withdrawn. Changes
-   * after it have not happened. If entries before it were skipped, the history begins anew.
+   * Drops the changes after {@code appliedIndex}, following a load or rollback. Clears the history
+   * if the state skipped entries.
    */
   void reset(long appliedIndex) {
     changes.truncateFrom(appliedIndex + 1);
@@ -77,7 +76,7 @@ final class ChangeHistory {
     changes.add(index, key, revision, value);
   }
 
-  /** What a new watcher must know: the newest position and the oldest. */
+  /** The newest and oldest readable positions. */
   QueryResult.Builder state() {
     return QueryResult.newBuilder()
         .setStatus(Status.STATUS_OK)
@@ -134,14 +133,14 @@ final class ChangeHistory {
   }
 
   private static EventPage endBefore(long entry, int offset, List<Event> events, long first) {
-    boolean whole = entry > first; // what did not fit whole goes to the next page
-    if (whole) {
+    boolean endsAtEntryBoundary = entry > first; // move a partial entry to the next page
+    if (endsAtEntryBoundary) {
       events.removeIf(event -> event.getKv().getModRevision() == entry);
     }
     return EventPage.newBuilder()
         .addAllEvents(events)
         .setNextRevision(entry)
-        .setNextOffset(whole ? 0 : offset)
+        .setNextOffset(endsAtEntryBoundary ? 0 : offset)
         .build();
   }
 }

@@ -61,7 +61,7 @@ final class CommandExecutor {
     };
   }
 
-  /** Deletes free room, and so does time, which ends what has expired. */
+  /** Deletes free disk space, and so do ticks, which remove expired keys. */
   static boolean freesRoom(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null && (command.hasDelete() || command.hasTick());
@@ -71,10 +71,10 @@ final class CommandExecutor {
     if (put.getRestoredRevision() < 0 || put.getRestoredRevision() > MAX_RESTORED_REVISION) {
       return invalid("the revision is out of range");
     }
-    if (!isTimeToLive(put.getTtlMillis())) {
+    if (!isValidTtl(put.getTtlMillis())) {
       return invalid("the time to live is out of range");
     }
-    return onKey(
+    return executeOnKey(
         command,
         put.getKey(),
         put.getCondition(),
@@ -83,7 +83,7 @@ final class CommandExecutor {
   }
 
   private CommandResult delete(Command command, Delete delete) {
-    return onKey(
+    return executeOnKey(
         command,
         delete.getKey(),
         delete.getCondition(),
@@ -92,10 +92,10 @@ final class CommandExecutor {
   }
 
   private CommandResult touch(Command command, Touch touch) {
-    if (!isTimeToLive(touch.getTtlMillis())) {
+    if (!isValidTtl(touch.getTtlMillis())) {
       return invalid("the time to live is out of range");
     }
-    return onKey(
+    return executeOnKey(
         command,
         touch.getKey(),
         touch.getCondition(),
@@ -104,10 +104,10 @@ final class CommandExecutor {
   }
 
   private CommandResult add(Command command, Add add) {
-    if (!isTimeToLive(add.getTtlMillis())) {
+    if (!isValidTtl(add.getTtlMillis())) {
       return invalid("the time to live is out of range");
     }
-    return onKey(
+    return executeOnKey(
         command,
         add.getKey(),
         Condition.getDefaultInstance(),
@@ -115,7 +115,7 @@ final class CommandExecutor {
         (slot, key) -> keyValues.add(slot, key, add));
   }
 
-  private static boolean isTimeToLive(long millis) {
+  private static boolean isValidTtl(long millis) {
     return millis >= 0 && millis <= RecordFormat.MAX_TTL_MILLIS;
   }
 
@@ -124,7 +124,7 @@ final class CommandExecutor {
     KeyResult apply(int slot, byte[] dataKey);
   }
 
-  private CommandResult onKey(
+  private CommandResult executeOnKey(
       Command command, ByteString key, Condition condition, int valueBytes, Effect effect) {
     OwnedSlots table = state.slotTable();
     if (key.isEmpty()) {
@@ -140,7 +140,7 @@ final class CommandExecutor {
     if (valueBytes > table.settings().maxValueBytes()) {
       return invalid("the value is too long");
     }
-    if (isSwitchedOff(condition)) {
+    if (isSetToFalse(condition)) {
       return invalid("the condition is set to false");
     }
     byte[] dataKey = KeyCodec.data(slot, key);
@@ -208,7 +208,7 @@ final class CommandExecutor {
     }
   }
 
-  private static boolean isSwitchedOff(Condition condition) {
+  private static boolean isSetToFalse(Condition condition) {
     return switch (condition.getTestCase()) {
       case ABSENT -> !condition.getAbsent();
       case PRESENT -> !condition.getPresent();

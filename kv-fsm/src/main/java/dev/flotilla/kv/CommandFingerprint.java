@@ -12,8 +12,8 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
 
 /**
- * 32 bits of a command's content, which its session keeps. The hash covers fields, not encoded
- * bytes: replicas and clients of different versions may encode the same command differently.
+ * A 32-bit hash of a command, stored in its session. The hash covers fields, not encoded bytes:
+ * replicas and clients of different versions may encode the same command differently.
  */
 final class CommandFingerprint {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();

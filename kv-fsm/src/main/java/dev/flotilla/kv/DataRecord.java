@@ -10,8 +10,8 @@ import dev.flotilla.kv.state.RecordWriter;
  *
  * @param revision slotRev at the last write
  * @param createRevision slotRev at the write that created the key
- * @param changeRevision slotRev at the last change, new times to live included: a move of the slot
- *     copies what has changed since
+ * @param changeRevision slotRev at the last change, including TTL updates; lets a slot move copy
+ *     only newer records
  * @param expiresAtMillis on the replicated clock; 0 = never
  * @param valueOffset offset of the value in {@code bytes}
  */

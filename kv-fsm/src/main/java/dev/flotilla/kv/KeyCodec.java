@@ -10,7 +10,7 @@ final class KeyCodec {
   static final int TYPE_SESSION = 0x10;
   static final int TYPE_DATA = 0x20;
 
-  /** Area of the index in the order of keys. */
+  /** Key prefix of the ordered key index. */
   static final int ORDERED = 0xFFFD;
 
   private static final int AREA_BYTES = 2;
@@ -39,19 +39,19 @@ final class KeyCodec {
     return key;
   }
 
-  /** Entry of the index in the order of keys, for this key or the first one from it on. */
+  /** The ordered-index key for a user key; also the start of a scan from that key. */
   static byte[] ordered(ByteString userKey) {
     byte[] key = RecordKeys.allocate(ORDERED, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
 
-  /** Entry of the index for a key-value record. */
+  /** The ordered-index key for a data record. */
   static byte[] ordered(byte[] dataKey) {
     return ordered(UnsafeByteOperations.unsafeWrap(dataKey, HEAD_BYTES, userKeyBytes(dataKey)));
   }
 
-  /** The key of an entry of the index. */
+  /** Extracts the user key from an ordered-index key. */
   static ByteString orderedKey(byte[] indexKey) {
     return UnsafeByteOperations.unsafeWrap(indexKey, AREA_BYTES, indexKey.length - AREA_BYTES);
   }

@@ -11,8 +11,8 @@ import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 
 /**
- * Lists one page of keys in their order, by the index. The work is bounded by what the page may
- * return, so that no list delays applies for long.
+ * Lists one page of keys from the ordered key index. The page limits bound the work, so a listing
+ * cannot delay applies for long.
  */
 final class KeyListing {
   private static final int MAX_KEYS = 1_000;
@@ -28,13 +28,11 @@ final class KeyListing {
   private final KeyInterval range;
   private final QueryResult.Builder result;
 
-  /**
-   * Names in the range; if the page ends before the range does, the last one is the next page's.
-   */
+  /** User keys in the range. If {@code truncated}, the last one starts the next page. */
   private final java.util.List<ByteString> names = new ArrayList<>();
 
   private long nameBytes;
-  private boolean cut;
+  private boolean truncated;
   private long pageBytes;
   private long readBytes;
 
@@ -55,15 +53,15 @@ final class KeyListing {
       return invalid("a page has room for 1 to " + MAX_BYTES + " bytes");
     }
     engine.scan(KeyCodec.ordered(range.start()), (key, _) -> collect(key));
-    for (ByteString name : cut ? names.subList(0, names.size() - 1) : names) {
+    for (ByteString name : truncated ? names.subList(0, names.size() - 1) : names) {
       if (!add(name)) {
         return result.setNextKey(name).build();
       }
     }
-    return cut ? result.setNextKey(names.getLast()).build() : result.build();
+    return truncated ? result.setNextKey(names.getLast()).build() : result.build();
   }
 
-  /** Only names: the visitor of a scan must not read records. */
+  /** Collects keys only: a scan visitor must not read records. */
   private boolean collect(byte[] key) {
     if (KeyCodec.slotOf(key) != KeyCodec.ORDERED) {
       return false;
@@ -74,11 +72,11 @@ final class KeyListing {
     }
     names.add(name);
     nameBytes += name.size();
-    cut = names.size() > 1 && (names.size() > list.getLimit() || nameBytes > list.getMaxBytes());
-    return !cut;
+    truncated = names.size() > 1 && (names.size() > list.getLimit() || nameBytes > list.getMaxBytes());
+    return !truncated;
   }
 
-  /** Adds a key unless readers see none. Returns false when the page has no room for it. */
+  /** Adds a key unless it has expired or its slot is not owned. False if the page is full. */
   private boolean add(ByteString name) {
     if (readBytes >= MAX_READ_BYTES) {
       return false;
@@ -92,25 +90,25 @@ final class KeyListing {
       throw new IllegalStateException("the index names a key that is not there");
     }
     readBytes += stored.length;
-    DataRecord datum = DataRecord.parse(stored);
-    if (!datum.isLive(nowMillis)) {
+    DataRecord record = DataRecord.parse(stored);
+    if (!record.isLive(nowMillis)) {
       return true;
     }
     boolean withValue =
         list.getMaxValueBytes() != 0
-            && Integer.compareUnsigned(datum.valueBytes(), list.getMaxValueBytes()) <= 0;
-    pageBytes += name.size() + (withValue ? datum.valueBytes() : 0);
+            && Integer.compareUnsigned(record.valueBytes(), list.getMaxValueBytes()) <= 0;
+    pageBytes += name.size() + (withValue ? record.valueBytes() : 0);
     if (result.getKeysCount() > 0 && pageBytes > list.getMaxBytes()) {
       return false;
     }
     KeyInfo.Builder key =
         KeyInfo.newBuilder()
             .setKey(name)
-            .setRevision(datum.revision())
-            .setSizeBytes(datum.valueBytes())
-            .setExpiresAtMillis(datum.expiresAtMillis());
+            .setRevision(record.revision())
+            .setSizeBytes(record.valueBytes())
+            .setExpiresAtMillis(record.expiresAtMillis());
     if (withValue) {
-      key.setValue(datum.value());
+      key.setValue(record.value());
     }
     result.addKeys(key);
     return true;

@@ -35,8 +35,8 @@ record KeyResult(Code code, long revision, boolean existed, long number, ByteStr
     this(code, revision, existed, number, ByteString.EMPTY);
   }
 
-  static KeyResult returning(DataRecord datum) {
-    return new KeyResult(Code.VALUE, datum.revision(), true, 0, datum.value());
+  static KeyResult returning(DataRecord record) {
+    return new KeyResult(Code.VALUE, record.revision(), true, 0, record.value());
   }
 
   private boolean hasNumber() {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** Operations on keys: conditional put and delete, counters, expiry. */
 final class KeyValues {
   /**
-   * The largest value that a command returns. Sessions keep the answers of commands, and write them
-   * anew with each command of their client.
+   * The largest value a command returns. Small, because a session stores results and is rewritten
+   * on each command of its client.
    */
   static final int MAX_RETURNED_BYTES = 16 << 10;
 
@@ -53,15 +53,15 @@ final class KeyValues {
     DataRecord current = live(stored);
     OptionalLong counter =
         current == null ? OptionalLong.of(0) : DecimalCounter.parse(current.value());
-    long presentRevision = current == null ? 0 : current.revision();
+    long currentRevision = current == null ? 0 : current.revision();
     if (counter.isEmpty()) {
-      return new KeyResult(Code.NOT_A_NUMBER, presentRevision, true);
+      return new KeyResult(Code.NOT_A_NUMBER, currentRevision, true);
     }
     long before = counter.getAsLong();
     long sum = before + add.getDelta();
     boolean overflow = ((before ^ sum) & (add.getDelta() ^ sum)) < 0;
     if (overflow || (add.hasMin() && sum < add.getMin()) || (add.hasMax() && sum > add.getMax())) {
-      return new KeyResult(Code.OUT_OF_BOUNDS, presentRevision, current != null, before);
+      return new KeyResult(Code.OUT_OF_BOUNDS, currentRevision, current != null, before);
     }
     long expiresAtMillis =
         current == null ? expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
@@ -106,7 +106,7 @@ final class KeyValues {
     if (stored != null && stored.expiresAtMillis() != 0) {
       expiry.remove(stored.expiresAtMillis(), key);
     }
-    state.replaceDatum(key, stored, record);
+    state.replaceDataRecord(key, stored, record);
     if (expiresAtMillis != 0) {
       expiry.add(expiresAtMillis, key);
     }
@@ -144,7 +144,7 @@ final class KeyValues {
         : new KeyResult(Code.OK, current.revision(), true);
   }
 
-  /** Why a command has no effect; null = it has. */
+  /** The failure result, or null if the command may proceed. */
   private static @Nullable KeyResult refused(
       Condition condition, boolean returnValue, @Nullable DataRecord current) {
     if (!holds(condition, current)) {

@@ -65,10 +65,10 @@ public record KvSettings(
         .build();
   }
 
-  private static void requireBetween(String name, long value, long least, long most) {
-    if (value < least || value > most) {
+  private static void requireBetween(String name, long value, long min, long max) {
+    if (value < min || value > max) {
       throw new IllegalArgumentException(
-          name + " is " + value + ", must be " + least + " to " + most);
+          name + " is " + value + ", must be " + min + " to " + max);
     }
   }
 }

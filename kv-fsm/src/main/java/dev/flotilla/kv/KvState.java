@@ -39,8 +39,8 @@ final class KvState extends ReplicatedState {
     return sessions.add(key) ? null : get(key);
   }
 
-  /** Replaces a key-value record, and updates the counts and the index in the order of keys. */
-  void replaceDatum(byte[] key, @Nullable DataRecord before, byte @Nullable [] after) {
+  /** Replaces a data record, and updates the counts and the ordered key index. */
+  void replaceDataRecord(byte[] key, @Nullable DataRecord before, byte @Nullable [] after) {
     replace(key, before == null ? null : before.bytes(), after);
     if (before == null && after != null) {
       staged().put(KeyCodec.ordered(key), EMPTY);
@@ -60,7 +60,7 @@ final class KvState extends ReplicatedState {
     return nextRevision(slot, 0);
   }
 
-  /** The same, but raises it to {@code min} at least. */
+  /** Increments the slot's revision to at least {@code min}, and returns it. */
   long nextRevision(int slot, long min) {
     byte[] key = KeyCodec.slot(slot);
     long current = slotRevisions[slot];

@@ -38,7 +38,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   /**
-   * @param historyBytes memory for the changes that watchers read; 8 MiB of it are used at most
+   * @param historyBytes memory for the change history, capped at 8 MiB
    */
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes) {
     super(engine, opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES)));

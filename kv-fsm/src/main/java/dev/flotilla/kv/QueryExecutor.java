@@ -55,17 +55,17 @@ final class QueryExecutor {
       return result.setStatus(Status.STATUS_WRONG_SHARD).build();
     }
     byte[] stored = engine.get(KeyCodec.data(slot, key));
-    DataRecord datum = stored == null ? null : DataRecord.parse(stored);
-    if (datum == null || !datum.isLive(nowMillis)) {
+    DataRecord record = stored == null ? null : DataRecord.parse(stored);
+    if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
-    // The field is unsigned: a reader with room for more than 2 GiB takes every value.
-    if (Integer.compareUnsigned(datum.valueBytes(), get.getMaxValueBytes()) <= 0) {
-      result.setValue(datum.value());
+    // Unsigned: the limit may exceed 2 GiB.
+    if (Integer.compareUnsigned(record.valueBytes(), get.getMaxValueBytes()) <= 0) {
+      result.setValue(record.value());
     } else {
-      result.setValueBytes(datum.valueBytes());
+      result.setValueBytes(record.valueBytes());
     }
-    return result.setRevision(datum.revision()).setExpiresAtMillis(datum.expiresAtMillis()).build();
+    return result.setRevision(record.revision()).setExpiresAtMillis(record.expiresAtMillis()).build();
   }
 
   static QueryResult.Builder result(KvState state, Status status, long nowMillis) {

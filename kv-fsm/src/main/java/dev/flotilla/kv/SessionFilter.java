@@ -7,11 +7,11 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Bloom filter of the sessions of each slot, with one bit for a client. Sessions belong to slots,
- * so most writes of a new client begin one, and would first search the engine for it in vain.
+ * A per-slot Bloom filter of sessions, with one bit per client. Sessions are per slot, so most
+ * writes of a new client create a session. The filter saves the engine lookup for those writes.
  *
- * <p>It is in memory only and changes no answer. A slot with very many clients has all bits set,
- * and asks the engine.
+ * <p>It is in memory only and affects no result. With very many clients all bits are set, and every
+ * lookup goes to the engine.
  */
 final class SessionFilter {
   private static final int BITS = 512;
@@ -29,13 +29,13 @@ final class SessionFilter {
     this.state = state;
   }
 
-  /** The state was loaded, with sessions that this filter has not seen. */
+  /** Call after loading the state, which may contain sessions unknown to this filter. */
   void reset() {
     Arrays.fill(clients, null);
     complete.set(0, Slots.COUNT, state.applied().index() == 0);
   }
 
-  /** Adds a session that may be stored from now on. True means that it is certainly new. */
+  /** Adds a session key. Returns true if the session is certainly new. */
   boolean add(byte[] key) {
     int slot = KeyCodec.slotOf(key);
     BitSet bits = clients[slot];

@@ -48,12 +48,12 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         case KeyCodec.TYPE_SESSION ->
             expect(RecordKeys.expiry(Session.decode(value).indexedAtMillis(), key));
         case KeyCodec.TYPE_DATA -> {
-          DataRecord datum = DataRecord.parse(value);
+          DataRecord record = DataRecord.parse(value);
           keys++;
-          keyBytes += KeyCodec.userKeyBytes(key) + datum.valueBytes();
+          keyBytes += KeyCodec.userKeyBytes(key) + record.valueBytes();
           expect(KeyCodec.ordered(key));
-          if (datum.expiresAtMillis() != 0) {
-            expect(RecordKeys.expiry(datum.expiresAtMillis(), key));
+          if (record.expiresAtMillis() != 0) {
+            expect(RecordKeys.expiry(record.expiresAtMillis(), key));
           }
         }
         default -> throw new IllegalStateException("unknown type " + KeyCodec.typeOf(key));

@@ -5,9 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gives up old history. Reads below the new revision fail at once. The records go later, some with
- * each log entry: every event below the revision, and the value that it replaced, which no readable
- * revision shows.
+ * Compacts the history. Reads below the compact revision fail at once. Older events and the values
+ * they replaced are deleted incrementally, a few per log entry.
  */
 final class Compaction {
   private final MvccState state;
@@ -26,7 +25,7 @@ final class Compaction {
     state.compact(revision);
   }
 
-  /** Gives up what the settings do not keep; in large parts, so that few watches are outrun. */
+  /** Auto-compaction to {@code keepRevisions}. Runs in large steps, so few watches are affected. */
   void keepOnlyRecent() {
     long keep = state.settings().keepRevisions();
     if (keep > 0 && state.revision() - state.compactRevision() > 2 * keep) {
@@ -34,7 +33,7 @@ final class Compaction {
     }
   }
 
-  /** Removes the next part of the history that was given up. */
+  /** Deletes the next batch of compacted history. */
   void step() {
     if (!state.hasHistoryToRemove()) {
       return;

@@ -15,7 +15,7 @@ import java.util.List;
  */
 final class EventReader {
   private static final int MAX_EVENTS = 1_000;
-  private static final int MAX_PASSED = 10_000;
+  private static final int MAX_SCANNED = 10_000;
   private static final int MAX_BYTES = 1 << 20;
 
   private final MvccState state;
@@ -27,7 +27,7 @@ final class EventReader {
   }
 
   /**
-   * @throws RefusedException when the history does not reach back so far
+   * @throws RefusedException if the revision is compacted
    */
   EventPage read(ReadEvents query) {
     if (query.getRevision() < Math.max(1, state.compactRevision())) {
@@ -48,7 +48,7 @@ final class EventReader {
     private long nextRevision = state.revision() + 1;
 
     private int nextOffset;
-    private int passed;
+    private int scanned;
 
     Page(ReadEvents query) {
       this.query = query;
@@ -60,7 +60,7 @@ final class EventReader {
       state.scanArea(
           MvccKeys.event(query.getRevision(), query.getOffset()),
           (key, record) -> {
-            if (++passed > MAX_PASSED || changes.size() == MAX_EVENTS) {
+            if (++scanned > MAX_SCANNED || changes.size() == MAX_EVENTS) {
               endBefore(MvccKeys.revision(key), MvccKeys.offset(key));
               return false;
             }
@@ -69,7 +69,7 @@ final class EventReader {
           });
       addEvents();
       if (nextOffset != 0 && nextRevision > query.getRevision()) {
-        // Whole revisions came before: this one is for the next page.
+        // The page has complete revisions, so move this partial one to the next page.
         while (!events.isEmpty() && events.getLast().getKv().getModRevision() == nextRevision) {
           events.removeLast();
         }

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * that were replaced after the revision.
  */
 final class KeyScan {
-  /** Keys and bytes of a part. */
+  /** Size limits of a {@link Part}. */
   private static final int PART_KEYS = 256;
 
   private static final int PART_BYTES = 1 << 20;
 
-  /** Records of one key that are passed over before the scan seeks. */
-  private static final int MAX_PASSED = 8;
+  /** Records of one key to skip by iterating before the scan seeks instead. */
+  private static final int MAX_SKIPPED = 8;
 
   @FunctionalInterface
   interface Visitor {
@@ -92,7 +92,7 @@ final class KeyScan {
       return end == null ? found : found.headMap(end, false);
     }
 
-    /** Returns where the part ends; null = with the interval. */
+    /** Returns the part's end key, or null if it reaches the end of the interval. */
     @Nullable ByteString addCurrent(KeyInterval interval) {
       @Nullable ByteString[] end = new @Nullable ByteString[1];
       scanCurrent(
@@ -137,7 +137,7 @@ final class KeyScan {
 
       private ByteString key = ByteString.EMPTY;
       private boolean decided;
-      private int passed;
+      private int skipped;
 
       PastCursor(KeyInterval interval, byte[] from) {
         this.interval = interval;
@@ -152,10 +152,10 @@ final class KeyScan {
         if (!visited.equals(key)) {
           key = visited;
           decided = false;
-          passed = 0;
+          skipped = 0;
         }
         if (decided || MvccKeys.revision(recordKey) <= revision) {
-          return pass();
+          return skip();
         }
         decided = true;
         VersionedValue value = VersionedValue.parse(record);
@@ -166,15 +166,15 @@ final class KeyScan {
         return end == null;
       }
 
-      private boolean pass() {
-        if (++passed <= MAX_PASSED) {
+      private boolean skip() {
+        if (++skipped <= MAX_SKIPPED) {
           return true;
         }
         next =
             decided
                 ? MvccKeys.past(key, Long.MAX_VALUE, MvccKeys.NO_OFFSET)
                 : MvccKeys.past(key, revision + 1, 0);
-        passed = 0;
+        skipped = 0;
         return false;
       }
     }

@@ -13,14 +13,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases. When the time of one is over, its keys are deleted in one revision.
+ * Leases. When a lease expires, its keys are deleted in one revision.
  *
- * <p>A lease lives for its time to live after the later of its last renewal and the start of the
- * newest leader's term: while there was no leader, nobody could renew. Both are moments of the
- * replicated clock, so that replicas agree, and a new term costs nothing for each lease.
+ * <p>The TTL counts from the last renewal or the start of the current term, whichever is later,
+ * because clients cannot renew without a leader. Both times come from the replicated clock, so
+ * replicas agree and a new term needs no per-lease work.
  *
- * <p>A renewal writes one record and leaves the expiry index alone. So an entry of the index may be
- * due early; it is then moved to the lease's present end.
+ * <p>A renewal does not update the expiry index. An index entry that is due early is moved to the
+ * lease's current expiry time.
  */
 final class LeaseTable {
   private static final int FORMAT = 1;
@@ -28,21 +28,21 @@ final class LeaseTable {
   private static final long MAX_SECONDS = 9_000_000_000L;
 
   /**
-   * Clients count from the answer to a renewal, the lease from the renewal. So it lasts this much
-   * longer, and a client knows of the end before others do.
+   * Added to each TTL. Clients count from the renewal's reply, the server from the renewal itself.
+   * The grace period lets the holder see the expiry before other clients do.
    */
   private static final long GRACE_MILLIS = 500;
 
   private static final long MILLIS_PER_SECOND = 1_000;
 
-  /** Values deleted in one revision: all of them move to the history. */
+  /** Limit of value bytes deleted in one revision, because they are copied to the history. */
   private static final long MAX_DELETED_BYTES = 64L << 20;
 
   private static final int MAX_LISTED = 1_000;
 
   /**
    * @param indexedAtMillis time of its entry in the expiry index
-   * @param over whether it has ended, and only some of its keys are left to delete
+   * @param over whether the lease has expired or was revoked, but still has keys to delete
    */
   private record Lease(long ttlSeconds, long renewedAtMillis, long indexedAtMillis, boolean over) {
     static Lease decode(byte[] record) {
@@ -76,14 +76,13 @@ final class LeaseTable {
     return live(id) != null;
   }
 
-  /** A lease whose time is over counts as gone, even if its keys are not yet deleted. */
+  /** Null for an expired lease, even if its keys are not deleted yet. */
   private @Nullable Lease live(long id) {
     byte[] record = state.get(MvccKeys.lease(id));
     Lease lease = record == null ? null : Lease.decode(record);
     return lease == null || lease.over() || end(lease) <= state.clockMillis() ? null : lease;
   }
 
-  /** A granted lease. */
   record Granted(long id, long ttlSeconds) {}
 
   /**
@@ -169,7 +168,7 @@ final class LeaseTable {
     return end(lease.ttlSeconds(), lease.renewedAtMillis());
   }
 
-  /** When the lease's time is over, unless it is renewed. */
+  /** The expiry time unless the lease is renewed. */
   private long end(long ttlSeconds, long renewedAtMillis) {
     return Math.max(renewedAtMillis, state.termStartMillis())
         + ttlSeconds * MILLIS_PER_SECOND
@@ -177,8 +176,8 @@ final class LeaseTable {
   }
 
   /**
-   * Deletes the keys of a lease and then the lease. One with more keys than a revision may change
-   * goes on with the next log entry.
+   * Deletes the keys of a lease and then the lease. If the keys exceed the limit of one revision,
+   * the next log entry continues.
    */
   private int deleteKeys(long id, Lease lease) {
     List<ByteString> keys = keys(id, ByteString.EMPTY, state.settings().maxChanges());

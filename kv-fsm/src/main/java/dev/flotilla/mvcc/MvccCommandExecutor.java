@@ -40,8 +40,8 @@ final class MvccCommandExecutor {
   }
 
   /**
-   * Whether a command is accepted while the disk is nearly full. Deletes and compaction make room.
-   * Renewals are accepted as long as leases can end, because none may end early.
+   * Whether a command is accepted while the disk is nearly full. Deletes and compaction free space.
+   * Renewals are accepted so that no lease expires early.
    */
   static boolean freesRoom(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);

@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordKeys;
 import java.util.Arrays;
 
-/** Encodes and decodes engine keys; the package text shows the layout. */
+/** Encodes and decodes engine keys; see the package documentation for the layout. */
 final class MvccKeys {
   static final int SESSION = 0x0010;
   static final int LEASE = 0x0020;
@@ -16,7 +16,7 @@ final class MvccKeys {
 
   static final byte[] STORE = RecordKeys.group(0x01);
 
-  /** The offset that follows every other one within a revision. */
+  /** Sorts after all real offsets of a revision. */
   static final int NO_OFFSET = Integer.MAX_VALUE;
 
   private static final int AREA_BYTES = 2;
@@ -46,7 +46,7 @@ final class MvccKeys {
     return RecordKeys.getLong(leaseKey, AREA_BYTES);
   }
 
-  /** Says that a lease has a key; {@code userKey} may be empty for the first one of a scan. */
+  /** Key of the record that attaches a key to a lease. An empty {@code userKey} starts a scan. */
   static byte[] leaseKey(long id, ByteString userKey) {
     byte[] key = RecordKeys.allocate(LEASE_KEY, 8 + userKey.size());
     RecordKeys.putLong(key, AREA_BYTES, id);
@@ -69,8 +69,8 @@ final class MvccKeys {
   }
 
   /**
-   * A value that the given change replaced. In the user's key, a zero byte is followed by 0xFF, and
-   * two zero bytes end it: so all records of a key stand together, in the order of keys.
+   * Key of the value that the given change replaced. The user key is escaped (0x00 becomes 0x00
+   * 0xFF) and terminated by two zero bytes, so its records are adjacent and sorted by user key.
    */
   static byte[] past(ByteString userKey, long revision, int offset) {
     int zeros = 0;

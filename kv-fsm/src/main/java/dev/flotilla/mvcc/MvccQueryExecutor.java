@@ -83,7 +83,7 @@ final class MvccQueryExecutor {
    */
   private RangePage range(RangeRequest range, int wantedBytes) {
     int bytes = wantedBytes > 0 ? Math.min(wantedBytes, MAX_PAGE_BYTES) : MAX_PAGE_BYTES;
-    RangeReader.Part part = ranges.read(range, new RangeReader.Allowance(MAX_PAGE_KEYS, bytes));
+    RangeReader.Part part = ranges.read(range, new RangeReader.ReadBudget(MAX_PAGE_KEYS, bytes));
     RangePage.Builder page =
         RangePage.newBuilder().setResponse(part.response()).setRevision(part.revision());
     return (part.next() == null ? page : page.setNextKey(part.next())).build();

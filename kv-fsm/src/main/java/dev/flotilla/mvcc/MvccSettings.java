@@ -115,9 +115,9 @@ public record MvccSettings(
     return value == 0 ? byDefault : value;
   }
 
-  private static void requireUpTo(String name, long value, long most) {
-    if (value < 1 || value > most) {
-      throw new IllegalArgumentException(name + " is " + value + ", must be 1 to " + most);
+  private static void requireUpTo(String name, long value, long max) {
+    if (value < 1 || value > max) {
+      throw new IllegalArgumentException(name + " is " + value + ", must be 1 to " + max);
     }
   }
 }

@@ -119,7 +119,7 @@ final class MvccState extends ReplicatedState {
     return revision;
   }
 
-  /** The next change begins a revision. Without a change there is none. */
+  /** The next change starts a new revision. No change, no new revision. */
   void beginRevision() {
     changes = 0;
   }
@@ -179,8 +179,8 @@ final class MvccState extends ReplicatedState {
   }
 
   /**
-   * Notes the first stamped entry of a new term. A leader's first entry has no stamp, and what was
-   * missed while there was no leader is made up for by the first stamp.
+   * Records the time of a new term's first timestamped entry. The leader's no-op has no timestamp;
+   * the first timestamp includes the time spent without a leader.
    */
   void noteTerm(long entryTerm, long stampMillis) {
     if (entryTerm > term && stampMillis > 0) {
@@ -189,7 +189,7 @@ final class MvccState extends ReplicatedState {
     }
   }
 
-  /** When the newest leader began to take commands. */
+  /** When the current leader started accepting commands. */
   long termStartMillis() {
     return termStartMillis;
   }

@@ -32,7 +32,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   private final MvccQueryExecutor queries;
   private volatile MvccStats stats;
 
-  /** Keys of ended leases that the current log entry may still delete. */
+  /** How many keys of expired leases the current log entry may still delete. */
   private int deletesLeft;
 
   /**

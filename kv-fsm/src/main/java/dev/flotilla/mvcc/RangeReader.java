@@ -12,7 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads ranges, as much of them as one call may read. */
+/** Reads ranges within the read budget of one call. */
 final class RangeReader {
   private final MvccState state;
   private final KeyScan keys;
@@ -22,12 +22,12 @@ final class RangeReader {
     this.keys = keys;
   }
 
-  /** What one call may still read; several ranges of a transaction share it. */
-  static final class Allowance {
+  /** The remaining read budget of a call, shared by the ranges of a transaction. */
+  static final class ReadBudget {
     private int keys;
     private long bytes;
 
-    Allowance(int keys, long bytes) {
+    ReadBudget(int keys, long bytes) {
       this.keys = keys;
       this.bytes = bytes;
     }
@@ -54,13 +54,13 @@ final class RangeReader {
   /**
    * @throws RefusedException when there is no key, or the revision cannot be read
    */
-  Part read(RangeRequest range, Allowance allowance) {
+  Part read(RangeRequest range, ReadBudget budget) {
     if (range.getKey().isEmpty()) {
       throw new RefusedException(Status.STATUS_KEY_MISSING);
     }
     long revision = range.getRevision() <= 0 ? state.revision() : range.getRevision();
     checkReadable(revision);
-    Reading reading = new Reading(range, allowance);
+    Reading reading = new Reading(range, budget);
     keys.scan(KeyInterval.of(range.getKey(), range.getRangeEnd()), revision, reading::visit);
     return new Part(reading.response(), revision, reading.next);
   }
@@ -75,13 +75,13 @@ final class RangeReader {
   }
 
   private static final class Reading {
-    /** Sorted keys beyond the limit are dropped when there are so many more. */
+    /** A sorted result is trimmed once it exceeds the limit by this many keys. */
     private static final int MAX_SURPLUS = 1_000;
 
     private final RangeRequest range;
-    private final Allowance allowance;
+    private final ReadBudget budget;
 
-    /** Null when it is that of the keys. */
+    /** Null for key order. */
     private final @Nullable Comparator<KeyValue> order;
 
     private final boolean valueNeeded;
@@ -91,9 +91,9 @@ final class RangeReader {
     private boolean more;
     private @Nullable ByteString next;
 
-    Reading(RangeRequest range, Allowance allowance) {
+    Reading(RangeRequest range, ReadBudget budget) {
       this.range = range;
-      this.allowance = allowance;
+      this.budget = budget;
       this.order = order(range);
       this.valueNeeded =
           !range.getKeysOnly() || range.getSortTarget() == RangeRequest.SortTarget.VALUE;
@@ -104,28 +104,28 @@ final class RangeReader {
     }
 
     boolean visit(ByteString key, VersionedValue value) {
-      if (allowance.isSpent()) {
+      if (budget.isSpent()) {
         next = key;
         return false;
       }
       count++;
-      if (range.getCountOnly() || !passes(value)) {
-        allowance.spend(0);
+      if (range.getCountOnly() || !matchesFilters(value)) {
+        budget.spend(0);
       } else if (order == null && found.size() == limit) {
-        allowance.spend(0);
+        budget.spend(0);
         more = true;
       } else {
         KeyValue read = value.toProto(key, valueNeeded);
-        allowance.spend(read.getSerializedSize());
+        budget.spend(read.getSerializedSize());
         found.add(read);
         if (order != null && found.size() == limit + MAX_SURPLUS) {
-          cut(order);
+          sortAndTrim(order);
         }
       }
       return true;
     }
 
-    private boolean passes(VersionedValue value) {
+    private boolean matchesFilters(VersionedValue value) {
       return isWithin(value.revision(), range.getMinModRevision(), range.getMaxModRevision())
           && isWithin(
               value.createRevision(), range.getMinCreateRevision(), range.getMaxCreateRevision());
@@ -135,17 +135,17 @@ final class RangeReader {
       return (min == 0 || revision >= min) && (max == 0 || revision <= max);
     }
 
-    private void cut(Comparator<KeyValue> by) {
+    private void sortAndTrim(Comparator<KeyValue> by) {
       found.sort(by);
       while (found.size() > limit) {
-        allowance.giveBack(found.removeLast().getSerializedSize());
+        budget.giveBack(found.removeLast().getSerializedSize());
         more = true;
       }
     }
 
     RangeResponse.Builder response() {
       if (order != null) {
-        cut(order);
+        sortAndTrim(order);
       }
       RangeResponse.Builder response = RangeResponse.newBuilder().setCount(count).setMore(more);
       if (range.getKeysOnly() && valueNeeded) {

@@ -3,8 +3,8 @@ package dev.flotilla.mvcc;
 import dev.flotilla.proto.mvcc.v1.Status;
 
 /**
- * Ends a command or query that cannot be carried out. Thrown and caught within one call of the
- * state machine; what the command had changed is undone.
+ * Aborts a command or query. Caught inside the state machine, which rolls back the command's
+ * changes.
  */
 final class RefusedException extends RuntimeException {
   private static final long serialVersionUID = 1;

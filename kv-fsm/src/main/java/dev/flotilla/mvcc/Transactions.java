@@ -22,12 +22,12 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out transactions. A command that is refused halfway is undone by the caller. */
+/** Executes transactions. The caller rolls back a transaction that is refused halfway. */
 final class Transactions {
   /** Keys that one transaction may read. */
   private static final int MAX_KEYS = 100_000;
 
-  /** Values that one transaction may delete: all of them move to the history. */
+  /** Limit of value bytes deleted per transaction, because they are copied to the history. */
   private static final long MAX_DELETED_BYTES = 64L << 20;
 
   private final MvccState state;
@@ -54,11 +54,11 @@ final class Transactions {
   }
 
   private final class Execution {
-    private final RangeReader.Allowance allowance =
-        new RangeReader.Allowance(MAX_KEYS, state.settings().maxResultBytes());
+    private final RangeReader.ReadBudget budget =
+        new RangeReader.ReadBudget(MAX_KEYS, state.settings().maxResultBytes());
 
-    private final RangeReader.Allowance deletes =
-        new RangeReader.Allowance(state.settings().maxChanges(), MAX_DELETED_BYTES);
+    private final RangeReader.ReadBudget deletes =
+        new RangeReader.ReadBudget(state.settings().maxChanges(), MAX_DELETED_BYTES);
 
     /** Whether the comparisons of each transaction hold, in the order of their execution. */
     private final Deque<Boolean> decisions = new ArrayDeque<>();
@@ -97,7 +97,7 @@ final class Transactions {
           KeyInterval.of(compare.getKey(), compare.getRangeEnd()),
           state.revision(),
           (key, value) -> {
-            spend(allowance, 0);
+            spend(budget, 0);
             empty[0] = false;
             all[0] = holds(compare, value);
             return all[0];
@@ -125,7 +125,7 @@ final class Transactions {
                 throw new RefusedException(Status.STATUS_INVALID, "no such target to compare");
           };
       if (order == Integer.MIN_VALUE) {
-        return false; // a missing key has no value, not even another one
+        return false; // value comparisons fail for a missing key, even NOT_EQUAL
       }
       return switch (compare.getResult()) {
         case EQUAL -> order == 0;
@@ -159,7 +159,7 @@ final class Transactions {
     }
 
     private RangeResponse range(RangeRequest range) {
-      RangeReader.Part read = ranges.read(range, allowance);
+      RangeReader.Part read = ranges.read(range, budget);
       if (read.next() != null) {
         throw tooLarge();
       }
@@ -180,7 +180,7 @@ final class Transactions {
       store.put(key, before, value, lease);
       PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
       if (put.getPrevKv() && before != null) {
-        spend(allowance, before.valueBytes());
+        spend(budget, before.valueBytes());
         response.setPrevKv(before.toProto(key, true));
       }
       return response.build();
@@ -194,7 +194,7 @@ final class Transactions {
           state.revision(),
           (key, value) -> {
             spend(deletes, value.valueBytes());
-            spend(allowance, delete.getPrevKv() ? value.valueBytes() : 0);
+            spend(budget, delete.getPrevKv() ? value.valueBytes() : 0);
             return all.add(new Found(key, value));
           });
       DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
@@ -207,7 +207,7 @@ final class Transactions {
       return response.setDeleted(all.size()).setHeader(header()).build();
     }
 
-    private static void spend(RangeReader.Allowance from, int bytes) {
+    private static void spend(RangeReader.ReadBudget from, int bytes) {
       if (from.isSpent()) {
         throw tooLarge();
       }

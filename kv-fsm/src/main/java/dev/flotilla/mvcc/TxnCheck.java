@@ -15,12 +15,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Checks what a transaction says, in both branches, before anything is looked up. */
+/** Validates both branches of a transaction without reading the store. */
 final class TxnCheck {
   private TxnCheck() {}
 
   /**
-   * @param maxOperations of the longest list; a nested transaction has what the one around it left
+   * @param maxOperations limit for the longest list; a nested transaction gets its parent's
+   *     remainder
    * @throws RefusedException for the first fault found
    */
   static void check(TxnRequest txn, int maxOperations) {
@@ -29,7 +30,6 @@ final class TxnCheck {
     Writes.of(txn.getFailureList());
   }
 
-  /** Whether it cannot change anything. */
   static boolean isReadOnly(TxnRequest txn) {
     return !contains(txn, EnumSet.of(RequestCase.REQUEST_PUT, RequestCase.REQUEST_DELETE_RANGE));
   }
@@ -51,9 +51,9 @@ final class TxnCheck {
   }
 
   private static void checkOperations(TxnRequest txn, int maxOperations) {
-    int most =
+    int longest =
         Math.max(txn.getCompareCount(), Math.max(txn.getSuccessCount(), txn.getFailureCount()));
-    if (most > maxOperations) {
+    if (longest > maxOperations) {
       throw new RefusedException(Status.STATUS_TOO_MANY_OPERATIONS);
     }
     for (Compare compare : txn.getCompareList()) {
@@ -65,7 +65,7 @@ final class TxnCheck {
           case REQUEST_RANGE -> requireKey(operation.getRequestRange().getKey());
           case REQUEST_PUT -> checkPut(operation.getRequestPut());
           case REQUEST_DELETE_RANGE -> requireKey(operation.getRequestDeleteRange().getKey());
-          case REQUEST_TXN -> checkOperations(operation.getRequestTxn(), maxOperations - most);
+          case REQUEST_TXN -> checkOperations(operation.getRequestTxn(), maxOperations - longest);
           case REQUEST_NOT_SET -> throw new RefusedException(Status.STATUS_KEY_NOT_FOUND);
         }
       }
@@ -89,7 +89,7 @@ final class TxnCheck {
   }
 
   /**
-   * What a list of operations may put and delete. A key is put once, and not deleted as well. A
+   * The write set of a list of operations. A key must not be put twice, or both put and deleted. A
    * nested transaction may put a key in both branches, because only one of them is taken.
    */
   private record Writes(Set<ByteString> puts, List<KeyInterval> deletes) {

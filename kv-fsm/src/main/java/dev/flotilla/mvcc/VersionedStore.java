@@ -115,7 +115,7 @@ final class VersionedStore {
         && current.offset() == change.offset()) {
       return current;
     }
-    // Replaced since: it stands under the next change of the key.
+    // Overwritten since: the value is stored under the key's next change.
     @Nullable VersionedValue[] found = new @Nullable VersionedValue[1];
     state.scanArea(
         MvccKeys.past(change.key(), change.revision(), change.offset() + 1),

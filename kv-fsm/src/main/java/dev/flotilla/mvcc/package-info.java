@@ -1,6 +1,6 @@
 /**
- * The state machine of one ordered keyspace with history: what etcd is used for. The whole keyspace
- * stands in one Raft group and has one revision counter. Commands, queries and results are defined
+ * The state machine of one ordered keyspace with history, like etcd's. The whole keyspace
+ * lives in one Raft group and has one revision counter. Commands, queries and results are defined
  * in {@code flotilla/mvcc/v1/mvcc.proto}.
  *
  * <h2>Records</h2>
@@ -17,26 +17,23 @@
  * </pre>
  *
  * A key's value at revision r is its first past value under a revision above r, or else the current
- * one, provided it was written at r or before. Current values stand alone, so that reads of the
+ * one, provided it was written at r or before. Current values are stored separately, so that reads of the
  * newest state cost the same however long the history is.
  *
  * <p><b>Cost of a command.</b> A put reads the current value and writes it, its event and the value
  * it replaced. A delete writes an event and moves the value. Renewing a lease writes one record.
  * All commands of an apply share one write of the engine.
  *
- * <h2>Work that is done in steps</h2>
+ * <h2>Incremental work</h2>
  *
- * History is given up by a command, or by itself when the settings limit it. Reads of it fail from
- * then on; its records are removed later. Each log entry removes at most {@code step} events of
- * compacted history and ends leases until as many keys are deleted. While something is left, the
+ * History is compacted by a command or automatically. Reads of compacted history fail at once; its records are removed later. Each log entry removes at most {@code step} events of
+ * compacted history and expires leases until as many keys are deleted. While work remains, the
  * state machine asks for further entries. All keys of a lease are deleted in one revision, up to
- * {@code maxChanges} keys; what is left goes with the next entries.
+ * {@code maxChanges} keys; later entries delete the rest.
  *
  * <h2>Leases</h2>
  *
- * They end by the replicated clock, when an entry's stamp has passed their end. By that clock, none
- * ends early: a new leader's term gives each its full time again, because nobody could renew it
- * before.
+ * A lease expires when an entry's timestamp passes its expiry time. A new term restarts every TTL, because clients cannot renew without a leader.
  *
  * <h2>Reads and watches</h2>
  *
@@ -47,10 +44,10 @@
  *
  * <p>A watch is a position in the history. {@code ReadEvents} returns the events from a revision on
  * and the position after them, from any replica. One reader serves any number of watches: it reads
- * each page once and hands its events to those that want them. Whoever resumes from a position sees
+ * each page once and dispatches the events to matching watches. A watch that resumes from a position sees
  * everything after it exactly once, in order, and each revision as a whole.
  *
- * <p>To learn of news without asking again and again, a reader that has read everything sets {@code
+ * <p>To long-poll, an up-to-date reader sets {@code
  * min_index} of its next request one above the index of the last reply. A replica answers when it
  * has applied that entry.
  */

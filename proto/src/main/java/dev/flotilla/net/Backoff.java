@@ -3,9 +3,8 @@ package dev.flotilla.net;
 import java.util.random.RandomGenerator;
 
 /**
- * Pauses between attempts to connect: they grow by half each time up to a bound, and every one is
- * drawn from [3/4, 5/4) of its nominal length, so that the peers of a restarted node do not all
- * dial it in the same instant. Not thread-safe.
+ * Exponential backoff for connection attempts: factor 1.5, capped, with 25% jitter so that the
+ * peers of a restarted node do not all reconnect at once. Not thread-safe.
  */
 public final class Backoff {
   private final long firstNanos;
@@ -34,7 +33,7 @@ public final class Backoff {
     return nominal - nominal / 4 + random.nextLong(nominal / 2 + 1);
   }
 
-  /** The attempt worked: the next failure starts with the shortest pause again. */
+  /** Call after a successful attempt. */
   public void reset() {
     nominalNanos = firstNanos;
   }

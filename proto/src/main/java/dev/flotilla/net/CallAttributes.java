@@ -8,12 +8,12 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
-/** Tells a service's methods on which connection their call came. */
+/** Makes a call's connection attributes available to service methods. */
 public final class CallAttributes implements ServerInterceptor {
   private static final Context.Key<Attributes> KEY =
       Context.keyWithDefault("attributes", Attributes.EMPTY);
 
-  /** Of the call that is starting on this thread. */
+  /** The attributes of the call that is starting on this thread. */
   public static Attributes current() {
     return KEY.get();
   }

@@ -16,16 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes connections beyond a number, on all the server channels it is put into together. Without
- * it strangers who open connections and say nothing could use up the process's descriptors, and a
- * node that cannot open its next log segment ends as one whose disk failed.
+ * Limits the total number of connections of all server channels that share this handler. Otherwise
+ * idle connections could exhaust the file descriptors, and a node that cannot open its next log
+ * segment exits as after a disk failure.
  */
 @Sharable
 final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
   private final int maxOpen;
-  private final Map<Ends, Channel> connections = new ConcurrentHashMap<>();
+  private final Map<Endpoints, Channel> connections = new ConcurrentHashMap<>();
   private final AtomicLong refused = new AtomicLong();
   private final WarningLimit warnings = new WarningLimit(System::nanoTime);
 
@@ -33,8 +33,8 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   private final Map<String, Integer> openByAddress = new HashMap<>();
   private int open;
 
-  /** The addresses of a connection. No two open connections have the same. */
-  private record Ends(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
+  /** Identifies an open connection. */
+  private record Endpoints(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
 
   ConnectionLimit(int maxOpen) {
     this.maxOpen = maxOpen;
@@ -52,25 +52,25 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
             : "";
     if (!admit(address)) {
       refused.incrementAndGet();
-      // It belongs to no event loop yet, so nothing but its descriptor has to be given back.
+      // Not registered with an event loop yet, so only the descriptor needs closing.
       accepted.unsafe().closeForcibly();
       warn();
       return;
     }
-    Ends ends = new Ends(accepted.localAddress(), accepted.remoteAddress());
-    connections.put(ends, accepted);
+    Endpoints endpoints = new Endpoints(accepted.localAddress(), accepted.remoteAddress());
+    connections.put(endpoints, accepted);
     accepted
         .closeFuture()
         .addListener(closed -> {
-          connections.remove(ends, accepted);
+          connections.remove(endpoints, accepted);
           release(address);
         });
     server.fireChannelRead(message);
   }
 
   /**
-   * The last quarter is for addresses that have less than a quarter. So one caller cannot keep out
-   * all others, and a proxy can still use most.
+   * Reserves the last quarter of the limit for addresses that use less than a quarter. One caller
+   * cannot lock out the others, and a proxy can still use most connections.
    */
   private synchronized boolean admit(String address) {
     int quarter = maxOpen / 4;
@@ -96,12 +96,12 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Closes the connection with these ends, if it is open. */
+  /** Closes the connection with these addresses, if it is open. */
   void close(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
-    Channel connection = connections.get(new Ends(local, remote));
+    Channel connection = connections.get(new Endpoints(local, remote));
     ChannelHandlerContext first = connection == null ? null : connection.pipeline().firstContext();
     if (first != null) {
-      // Closes before the handler of HTTP/2, which would wait for its streams to end.
+      // Bypass the HTTP/2 handler, which would wait for its streams to end.
       first.close();
     }
   }

@@ -15,8 +15,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves host names that gRPC's own resolver refuses because a URI may not hold them, such as
- * {@code stack_n1}: container networks give such names.
+ * Resolves host names that gRPC rejects as invalid in a URI, such as {@code stack_n1}. Container
+ * networks use such names.
  */
 final class HostNameResolver extends NameResolver {
   private static final String SCHEME = "flotilla-host";
@@ -32,7 +32,7 @@ final class HostNameResolver extends NameResolver {
     this.executor = executor;
   }
 
-  /** Whether gRPC's own resolver takes the name. */
+  /** Whether gRPC's own resolver accepts the name. */
   static boolean isOrdinary(String host) {
     return URI.create("//" + host).getHost() != null;
   }
@@ -55,9 +55,9 @@ final class HostNameResolver extends NameResolver {
 
   @Override
   public void refresh() {
-    Listener2 informed = listener;
-    if (informed != null) {
-      executor.execute(() -> informed.onResult(resolve()));
+    Listener2 current = listener;
+    if (current != null) {
+      executor.execute(() -> current.onResult(resolve()));
     }
   }
 

@@ -6,7 +6,7 @@ import java.net.SocketAddress;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/** Tells connections from this machine from those of others. */
+/** Detects connections from this machine. */
 public final class LocalCaller {
   private LocalCaller() {}
 
@@ -24,7 +24,7 @@ public final class LocalCaller {
       return null;
     }
     try {
-      // An IPv4 address in an IPv6 one, as ::ffff:127.0.0.1, becomes an IPv4 address.
+      // Converts an IPv4-mapped address such as ::ffff:127.0.0.1 to IPv4.
       return InetAddress.getByAddress(socket.getAddress().getAddress());
     } catch (UnknownHostException impossible) {
       return null;

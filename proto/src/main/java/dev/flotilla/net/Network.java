@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event loops that all servers and channels of one process share: epoll where the system has
- * it, NIO elsewhere. Few threads do, because nothing that blocks ever runs on them: every server
- * and channel made here calls back on its event loop directly, and callbacks only enqueue.
+ * it, NIO elsewhere. A few threads suffice: callbacks run directly on the event loops and only
+ * enqueue, never block.
  *
  * <p>Close it after everything that uses it.
  */
@@ -67,18 +67,15 @@ public final class Network implements AutoCloseable {
   /** Calls in progress on one connection. Clients and peers need a few at a time. */
   private static final int MAX_CONNECTION_CALLS = 16;
 
-  /** Calls that a client cancels on one connection, in {@link #RESET_WINDOW_SECONDS}. */
+  /** Limit of cancelled calls per connection within {@link #RESET_WINDOW_SECONDS}. */
   private static final int MAX_RESETS = 200;
 
   private static final int RESET_WINDOW_SECONDS = 30;
 
-  /**
-   * Replies that nobody has read yet may take this part of the heap's size, and so may messages
-   * that have not arrived completely.
-   */
-  private static final int BUFFER_HEAP_PART = 8;
+  /** Unread replies and partially received messages may each use the heap size divided by this. */
+  private static final int BUFFER_HEAP_DIVISOR = 8;
 
-  /** Some messages of the largest size. */
+  /** Enough for a few messages of the maximum size. */
   private static final long MIN_BUFFER_BYTES = 16L << 20;
 
   static {
@@ -108,14 +105,14 @@ public final class Network implements AutoCloseable {
     this(
         threads,
         defaultMaxConnections(),
-        Math.max(MIN_BUFFER_BYTES, Runtime.getRuntime().maxMemory() / BUFFER_HEAP_PART));
+        Math.max(MIN_BUFFER_BYTES, Runtime.getRuntime().maxMemory() / BUFFER_HEAP_DIVISOR));
   }
 
   /**
    * @param threads event loop threads for the whole process, at least one
-   * @param maxConnections all servers together close what is opened beyond
-   * @param maxBufferBytes limit of the replies that nobody has read yet, and of the messages that
-   *     have not arrived completely; each of all servers together
+   * @param maxConnections limit across all servers
+   * @param maxBufferBytes limit across all servers, applied separately to unread replies and to
+   *     partially received messages
    */
   public Network(int threads, int maxConnections, long maxBufferBytes) {
     if (threads < 1) {
@@ -144,9 +141,8 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * The same network for servers and channels that encrypt, and require a certificate of the other
-   * end. Connections end soon after their certificate was revoked. Close one of the two only; the
-   * credentials belong to the caller.
+   * A view of this network that uses mutual TLS. Connections close soon after their certificate is
+   * revoked. Close either the view or the original; the caller owns the credentials.
    *
    * @param identity null = plain text
    */
@@ -186,10 +182,8 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Closes the connection of a server's call, which frees all memory it uses. To end the call would
-   * leave in memory what the client does not read.
-   *
-   * @param call its attributes
+   * Closes the connection of a server call to free its memory. Closing only the call would keep
+   * unread replies buffered.
    */
   public void disconnect(Attributes call) {
     connectionLimit.close(
@@ -201,12 +195,11 @@ public final class Network implements AutoCloseable {
     return loops;
   }
 
-  /** A loop to confine something to. */
   public EventLoop nextLoop() {
     return loops.next();
   }
 
-  /** The loop that the calling thread is, or {@link #nextLoop} when it is none of them. */
+  /** The calling thread's event loop, or {@link #nextLoop} for other threads. */
   public EventLoop currentLoop() {
     for (EventExecutor executor : loops) {
       if (executor.inEventLoop() && executor instanceof EventLoop loop) {
@@ -216,7 +209,7 @@ public final class Network implements AutoCloseable {
     return loops.next();
   }
 
-  /** A server's builder; it has the transport's settings and no services yet. */
+  /** A server builder with the transport settings and no services. */
   public NettyServerBuilder serverBuilder(InetSocketAddress listen) {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(listen)
@@ -247,8 +240,8 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * A channel's builder. All callbacks of calls on a connected channel come on {@code loop}; those
-   * of calls that failed before may come on any thread.
+   * A channel builder. Callbacks run on {@code loop} once connected; calls that fail earlier may
+   * call back on any thread.
    */
   public NettyChannelBuilder channelBuilder(NodeAddress address, EventLoop loop) {
     NettyChannelBuilder builder = plainChannelBuilder(address, loop);
@@ -274,7 +267,7 @@ public final class Network implements AutoCloseable {
         .eventLoopGroup(loop)
         .channelType(channelType, InetSocketAddress.class)
         .directExecutor()
-        // Nodes talk to each other, never through a proxy that the environment names for the web.
+        // Ignore web proxies configured in the environment.
         .proxyDetector(target -> null)
         .disableServiceConfigLookUp()
         // gRPC's own retries would keep copies of streamed messages.
@@ -294,8 +287,8 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Runs an action on a loop, at once when called there. Returns false when the loops have ended,
-   * and every connection with them.
+   * Runs an action on a loop, inline if already on it. Returns false if the loops have shut down,
+   * which also closes all connections.
    */
   public static boolean execute(EventLoop loop, Runnable action) {
     if (loop.inEventLoop()) {

@@ -36,7 +36,7 @@ public record NodeAddress(String host, int port) {
     }
   }
 
-  /** The socket address when no name has to be looked up for it. */
+  /** The socket address if the host is an IP literal. */
   Optional<InetSocketAddress> withoutLookup() {
     try {
       return Optional.of(new InetSocketAddress(InetAddress.ofLiteral(host), port));

@@ -22,16 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the memory for messages of which a part has arrived, of all calls together. When it is
- * full, the connection whose message began first is closed: it is the slowest, or its sender keeps
- * the rest back on purpose.
+ * Limits the total memory of partially received messages. At the limit, the connection with the
+ * oldest partial message is closed: its sender is the slowest, or stalls on purpose.
  *
- * <p>gRPC keeps the only request of a call until the sender half-closes, so it counts until then.
+ * <p>gRPC buffers a unary request until the sender half-closes, so the request counts until then.
  */
 final class PartialMessages extends ServerStreamTracer.Factory implements ServerInterceptor {
   private static final Logger log = LoggerFactory.getLogger(PartialMessages.class);
 
-  /** Smaller messages cost no bookkeeping. Only the number of calls limits them: some 50,000. */
+  /** Smaller messages are not tracked. The call limit bounds them to about 50,000. */
   private static final int SMALL_BYTES = 1 << 10;
 
   private static final Context.Key<Call> CALL = Context.key("flotilla-partial-message");
@@ -44,8 +43,8 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
   private final WarningLimit warnings;
   private final Set<Call> large = ConcurrentHashMap.newKeySet();
 
-  /** One at a time, because its memory is free only when its connection has closed. */
-  private final AtomicReference<@Nullable Call> ending = new AtomicReference<>();
+  /** The call being disconnected. One at a time, because memory is freed only after the close. */
+  private final AtomicReference<@Nullable Call> disconnecting = new AtomicReference<>();
 
   /**
    * @param disconnect closes the connection of a call with these attributes
@@ -109,7 +108,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
         large.add(this);
         before = 0;
       }
-      if (heldBytes.addAndGet(bytes - before) > maxBytes && ending.get() == null) {
+      if (heldBytes.addAndGet(bytes - before) > maxBytes && disconnecting.get() == null) {
         disconnectSlowest();
       }
     }
@@ -132,7 +131,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
         heldBytes.addAndGet(-bytes);
       }
       bytes = 0;
-      ending.compareAndSet(this, null);
+      disconnecting.compareAndSet(this, null);
     }
   }
 
@@ -141,17 +140,17 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
     large.stream()
         .filter(call -> call.connection != null)
         .max(Comparator.comparingLong(call -> now - call.sinceNanos))
-        .filter(slowest -> ending.compareAndSet(null, slowest))
+        .filter(slowest -> disconnecting.compareAndSet(null, slowest))
         .ifPresent(slowest -> {
           if (!large.contains(slowest)) {
-            // Its message became complete just now. Nothing else would end the wait for it.
-            ending.compareAndSet(slowest, null);
+            // The message just completed, so release() will not clear this field.
+            disconnecting.compareAndSet(slowest, null);
             return;
           }
           long count = disconnected.incrementAndGet();
           if (warnings.isDue()) {
             log.warn(
-                "{} bytes of unfinished messages wait for their rest: disconnected the slowest"
+                "{} bytes of partial messages are buffered: disconnected the slowest"
                     + " sender, {} so far",
                 heldBytes.get(),
                 count);

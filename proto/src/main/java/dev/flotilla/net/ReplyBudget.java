@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A client may hold as many bytes as remain free. One client that does not read thus gets half
  * of the budget, two get a third each, and a client that reads always finds room. While replies are
- * refused, clients that take nothing for {@link #STALLED_NANOS} are disconnected, the largest
+ * refused, clients that read nothing for {@link #STALLED_NANOS} are disconnected, the largest
  * first.
  */
 public final class ReplyBudget {
@@ -22,7 +22,7 @@ public final class ReplyBudget {
 
   static final long STALLED_NANOS = 5_000_000_000L;
 
-  /** Every refused reply may look for a stalled client, but not more often. */
+  /** Minimum interval between searches for stalled clients. */
   private static final long SEARCH_EVERY_NANOS = 10_000_000L;
 
   private final long maxBytes;
@@ -44,8 +44,8 @@ public final class ReplyBudget {
   /**
    * Opens the account of a client.
    *
-   * @param disconnect closes the client's connection, which frees what it holds; any thread calls
-   *     it
+   * @param disconnect closes the client's connection, which frees its replies; called from any
+   *     thread
    */
   public Account open(Runnable disconnect) {
     Account account = new Account(disconnect);
@@ -61,7 +61,7 @@ public final class ReplyBudget {
     return heldBytes.get();
   }
 
-  /** Replies for which there was no room. */
+  /** Number of replies refused for lack of memory. */
   public long refused() {
     return refused.get();
   }
@@ -90,7 +90,7 @@ public final class ReplyBudget {
       this.disconnect = disconnect;
     }
 
-    /** Takes room for a reply that may be refused; false when there is too little. */
+    /** Reserves memory for a reply that may be refused; false if too little is free. */
     public boolean tryHold(int replyBytes) {
       long others = heldBytes.getAndAdd(replyBytes) - bytes.get();
       if (2 * bytes.get() + others + replyBytes > maxBytes) {
@@ -104,7 +104,7 @@ public final class ReplyBudget {
     }
 
     /**
-     * Takes room for a reply that must be sent. When there is none, the client that holds most is
+     * Reserves memory for a reply that must be sent. Over budget, the client that holds the most is
      * disconnected.
      */
     public void hold(int replyBytes) {
@@ -133,9 +133,9 @@ public final class ReplyBudget {
     /** Releases everything. */
     public void close() {
       accounts.remove(this);
-      long had = bytes.getAndSet(CLOSED);
-      if (had > 0) {
-        heldBytes.addAndGet(-had);
+      long balance = bytes.getAndSet(CLOSED);
+      if (balance > 0) {
+        heldBytes.addAndGet(-balance);
       }
     }
 
@@ -158,19 +158,19 @@ public final class ReplyBudget {
 
   private synchronized void disconnectLargest(Predicate<Account> condition) {
     @Nullable Account largest = null;
-    long most = 0;
+    long largestBytes = 0;
     for (Account account : accounts) {
       long bytes = account.bytes.get();
-      if (bytes > 0 && condition.test(account) && bytes > most) {
+      if (bytes > 0 && condition.test(account) && bytes > largestBytes) {
         largest = account;
-        most = bytes;
+        largestBytes = bytes;
       }
     }
     if (largest != null) {
       long count = disconnected.incrementAndGet();
       if (warnings.isDue()) {
         log.warn(
-            "disconnected a client that left {} bytes of replies unread, {} so far", most, count);
+            "disconnected a client that left {} bytes of replies unread, {} so far", largestBytes, count);
       }
       largest.close();
       largest.disconnect.run();

@@ -1,6 +1,6 @@
 /**
- * Event loops, addresses, connection limits and back-off, shared by every socket of a process. What
- * may not be here: requests, routing, keys.
+ * Event loops, addresses, connection limits and back-off, shared by every socket of a process.
+ * Requests, routing and keys do not belong here.
  */
 @NullMarked
 package dev.flotilla.net;

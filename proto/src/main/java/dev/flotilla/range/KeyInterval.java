@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys from {@code start} on, up to {@code end} without it.
+ * The keys in {@code [start, end)}.
  *
- * @param end null = all further keys
+ * @param end null = unbounded
  */
 public record KeyInterval(ByteString start, @Nullable ByteString end)
     implements Comparable<KeyInterval> {
-  /** As {@code range_end}, all keys from the first one on. */
+  /** The {@code range_end} that means no upper bound. */
   public static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
   public static final KeyInterval ALL = new KeyInterval(ByteString.EMPTY, null);
@@ -19,7 +19,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return new KeyInterval(key, after(key));
   }
 
-  /** As in a range request: without an end it is one key, and the end {@code \0} is that of all. */
+  /** As in a range request: an empty end means a single key, and {@code \0} no upper bound. */
   public static KeyInterval of(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return ofKey(key);
@@ -32,7 +32,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return key.concat(UNBOUNDED);
   }
 
-  /** The first key that begins with the prefix; a key has a byte at least. */
+  /** The smallest key with the prefix. Keys are never empty. */
   public static ByteString firstOf(ByteString prefix) {
     return prefix.isEmpty() ? UNBOUNDED : prefix;
   }
@@ -53,7 +53,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return of(firstOf(prefix), afterPrefix(prefix));
   }
 
-  /** The keys in both intervals. */
+  /** The intersection. */
   public KeyInterval and(KeyInterval other) {
     return new KeyInterval(
         RangeOrder.BYTES.compare(start, other.start) >= 0 ? start : other.start,
@@ -76,7 +76,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return end != null && RangeOrder.BYTES.compare(start, end) >= 0;
   }
 
-  /** Whether it can hold one key only: its first. */
+  /** Whether the interval contains only {@code start}. */
   public boolean isOneKey() {
     return end != null
         && end.size() == start.size() + 1
@@ -102,7 +102,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return starts != 0 ? starts : compareEnds(end, other.end);
   }
 
-  /** Compares two ends, of which null is the last. */
+  /** Compares two upper bounds; null is the greatest. */
   public static int compareEnds(@Nullable ByteString one, @Nullable ByteString other) {
     if (one == null || other == null) {
       return Boolean.compare(one == null, other == null);

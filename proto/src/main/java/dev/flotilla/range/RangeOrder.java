@@ -14,7 +14,7 @@ public final class RangeOrder {
   private RangeOrder() {}
 
   /**
-   * Empty when the order is that of the keys.
+   * Empty for ascending key order.
    *
    * @throws IllegalArgumentException when the sort target is unknown
    */

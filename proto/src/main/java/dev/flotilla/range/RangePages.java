@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes one answer of the pages of a range. All pages show the revision of the first one, whoever
- * answers them.
+ * Merges the pages of a range into one response. All pages are read at the first page's revision, from any replica.
  *
  * <pre>
  *   RangePages pages = new RangePages(range);

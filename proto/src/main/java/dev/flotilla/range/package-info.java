@@ -1,4 +1,4 @@
-/** What a range of an ordered store means, for the store that reads it and for those who ask. */
+/** Key ranges of an ordered store, shared by the state machine and its clients. */
 @NullMarked
 package dev.flotilla.range;
 

@@ -2,9 +2,8 @@ package dev.flotilla.slot;
 
 /**
  * Keys to slots: CRC16/XMODEM of the key modulo 16384, as in the Redis Cluster specification, so
- * that existing cluster clients agree with us. When the key holds an opening brace followed later
- * by a closing one with something between them, only that something is hashed: keys with one tag
- * share a slot.
+ * that existing cluster clients agree with us. If the key has a non-empty hash tag in braces, only
+ * the tag is hashed, so keys with the same tag share a slot.
  */
 public final class Slots {
   public static final int COUNT = 16_384;

@@ -1,4 +1,4 @@
-/** How a key finds its slot: a format every client, balancer and node must agree on. */
+/** The key-to-slot hash, on which all clients, balancers and nodes must agree. */
 @NullMarked
 package dev.flotilla.slot;
 

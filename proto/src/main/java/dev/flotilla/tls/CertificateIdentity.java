@@ -16,14 +16,14 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who the holder of a certificate is. A certificate says it with URIs of the form {@code
- * flotilla://CLUSTER/ROLE/NAME} among its subject alternative names.
+ * The identity of a certificate's holder, encoded as a URI of the form
+ * {@code flotilla://CLUSTER/ROLE/NAME} among its subject alternative names.
  *
- * @param name of a node: its id
+ * @param name the node id for the role NODE
  */
 public record CertificateIdentity(String cluster, Role role, String name) {
 
-  /** Each role may do less than a reader might guess: see the tables of the servers. */
+  /** Each server's access table defines the permissions of a role. */
   public enum Role {
     NODE,
     BALANCER,
@@ -33,7 +33,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     CLIENT,
     /** Reads status and metrics. */
     MONITOR,
-    /** Calls balancers only, which know what this user may do. */
+    /** Calls balancers only, which check the user's permissions. */
     USER;
 
     @Override
@@ -70,7 +70,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
         : Optional.empty();
   }
 
-  /** All identities of a certificate; one that several nodes share has several. */
+  /** All identities of a certificate. A shared certificate has one per node. */
   public static List<CertificateIdentity> of(X509Certificate certificate) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -86,10 +86,10 @@ public record CertificateIdentity(String cluster, Role role, String name) {
   }
 
   /**
-   * Who is at the other end of a connection.
+   * The identities of a connection's peer.
    *
    * @param session null = not encrypted
-   * @return empty when the other end sent no certificate, or one without an identity
+   * @return empty when the peer sent no certificate, or one without an identity
    */
   public static List<CertificateIdentity> of(@Nullable SSLSession session) {
     return certificate(session).map(CertificateIdentity::of).orElse(List.of());

@@ -20,8 +20,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The content of {@link CertificateFiles} at one moment, checked to fit together: files are not
- * replaced all at once.
+ * The loaded content of {@link CertificateFiles}, checked for consistency because the files are not
+ * replaced atomically.
  */
 record CertificateSet(
     List<X509Certificate> authorities,
@@ -36,7 +36,7 @@ record CertificateSet(
     List<X509Certificate> authorities = certificates(files.authorities());
     List<X509Certificate> chain = certificates(files.certificate());
     PrivateKey key = key(files.key());
-    if (!fits(key, chain.getFirst())) {
+    if (!keyMatches(key, chain.getFirst())) {
       throw new IOException(files.key() + " is not the key of " + files.certificate());
     }
     return new CertificateSet(authorities, chain, key, revoked(files.revoked(), authorities));
@@ -72,7 +72,7 @@ record CertificateSet(
     }
   }
 
-  private static boolean fits(PrivateKey key, X509Certificate certificate) {
+  private static boolean keyMatches(PrivateKey key, X509Certificate certificate) {
     byte[] text = "flotilla".getBytes(StandardCharsets.US_ASCII);
     String algorithm = key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA";
     try {
@@ -84,7 +84,7 @@ record CertificateSet(
       signature.update(text);
       return signature.verify(signed);
     } catch (GeneralSecurityException e) {
-      return false; // of different kinds
+      return false; // different key types
     }
   }
 
@@ -99,12 +99,12 @@ record CertificateSet(
           CertificateFactory.getInstance("X.509")
               .generateCRLs(new ByteArrayInputStream(bytes(file)));
       if (found.isEmpty()) {
-        // As after a copy to a full disk. Every revoked certificate would be valid again.
+        // E.g. truncated by a full disk. Accepting it would make revoked certificates valid.
         throw new IOException(file + ": expected revocation lists in PEM, found none");
       }
       for (CRL list : found) {
         // Lists of authorities that are no longer trusted do not matter.
-        if (list instanceof X509CRL readable && isOfOne(authorities, readable)) {
+        if (list instanceof X509CRL readable && isIssuedByAny(authorities, readable)) {
           if (authorities.stream().noneMatch(authority -> signed(authority, readable))) {
             throw new IOException(file + ": a list has a wrong signature");
           }
@@ -117,7 +117,7 @@ record CertificateSet(
     return lists;
   }
 
-  private static boolean isOfOne(List<X509Certificate> authorities, X509CRL list) {
+  private static boolean isIssuedByAny(List<X509Certificate> authorities, X509CRL list) {
     return authorities.stream()
         .anyMatch(
             authority -> authority.getSubjectX500Principal().equals(list.getIssuerX500Principal()));
@@ -136,7 +136,7 @@ record CertificateSet(
     return revoked.stream().anyMatch(list -> list.isRevoked(certificate));
   }
 
-  /** Equal certificates mean an equal key, which has no equals method of its own. */
+  /** Compares keys by their encoding, because {@link PrivateKey} does not define equals. */
   boolean sameAs(CertificateSet other) {
     return authorities.equals(other.authorities)
         && chain.equals(other.chain)

@@ -41,10 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a process proves itself with, and whom it trusts. It reads its files again every two
- * seconds. New connections then use the new certificates; open ones stay, except those of revoked
- * certificates. Files that do not fit together, because somebody is just replacing them, change
- * nothing.
+ * The certificate, key and trusted authorities of a process, reloaded every two seconds. New
+ * connections use the new certificates; open ones stay unless their certificate is revoked.
+ * Inconsistent files, as during a rotation, are ignored.
  */
 public final class Credentials implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Credentials.class);
@@ -59,10 +58,10 @@ public final class Credentials implements AutoCloseable {
       OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
 
   /**
-   * A resumed session skips the check of the other end's certificate, which may have been revoked
-   * or lost its authority since. Servers take tickets for longer than this, so they should send
-   * none: {@code jdk.tls.server.newSessionTicketCount=0} and, for BoringSSL, {@code
-   * jdk.tls.server.enableSessionTicketExtension=false}.
+   * A resumed session skips the check of the peer's certificate, which may have been revoked or
+   * lost its authority since. Servers accept tickets for longer than this, so they should send
+   * none: {@code jdk.tls.server.newSessionTicketCount=0} and, for BoringSSL,
+   * {@code jdk.tls.server.enableSessionTicketExtension=false}.
    */
   private static final int SESSION_SECONDS = 1;
 
@@ -93,7 +92,7 @@ public final class Credentials implements AutoCloseable {
                 SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), PROVIDER));
     this.client =
         build(GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keys), PROVIDER));
-    this.reader = Thread.ofVirtual().name("certificates").unstarted(this::follow);
+    this.reader = Thread.ofVirtual().name("certificates").unstarted(this::reloadLoop);
   }
 
   /**
@@ -115,12 +114,12 @@ public final class Credentials implements AutoCloseable {
     trust.updateTrustCredentials(found.authorities().toArray(X509Certificate[]::new));
     keys.updateIdentityCredentials(found.chain().toArray(X509Certificate[]::new), found.key());
     current = found;
-    // Should BoringSSL send tickets all the same, none outlives what was trusted when it was made.
+    // Invalidate any session tickets that BoringSSL issued before this reload.
     byte[] generation = Long.toHexString(++generations).getBytes(StandardCharsets.US_ASCII);
     sessions.forEach(each -> each.setSessionIdContext(generation));
   }
 
-  private void follow() {
+  private void reloadLoop() {
     try {
       while (true) {
         Thread.sleep(RELOAD_INTERVAL); // how soon new files are seen
@@ -167,7 +166,6 @@ public final class Credentials implements AutoCloseable {
     listeners.add(listener);
   }
 
-  /** Who this process is. */
   public List<CertificateIdentity> identities() {
     return CertificateIdentity.of(current.chain().getFirst());
   }
@@ -185,18 +183,18 @@ public final class Credentials implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Whether the other end has a certificate that is revoked by now. */
+  /** Whether the peer's certificate is revoked. */
   public boolean isRevoked(SSLSession session) {
     return CertificateIdentity.certificate(session).map(current::isRevoked).orElse(false);
   }
 
-  /** Closes a connection whose other end has a certificate that is revoked by now. */
+  /** Closes the connection if the peer's certificate is revoked. */
   public void closeIfRevoked(Channel connection) {
     SslHandler tls = connection.pipeline().get(SslHandler.class);
     ChannelHandlerContext first = connection.pipeline().firstContext();
     if (tls != null && first != null && isRevoked(tls.engine().getSession())) {
       log.warn("event=revoked-connection-closed remote={}", connection.remoteAddress());
-      // Closes before the handler of HTTP/2, which would wait for its streams to end.
+      // Bypass the HTTP/2 handler, which would wait for its streams to end.
       first.close();
     }
   }
@@ -207,9 +205,9 @@ public final class Credentials implements AutoCloseable {
   }
 
   /**
-   * For servers whose clients may prove themselves otherwise.
+   * For servers where client certificates are optional.
    *
-   * @param protocols to choose from, the preferred one first
+   * @param protocols ALPN protocols in order of preference
    */
   public SslContext forPublicServer(String... protocols) {
     return build(
@@ -263,7 +261,7 @@ public final class Credentials implements AutoCloseable {
     reader.interrupt();
   }
 
-  /** What certificates must fulfil beyond a valid signature and time. */
+  /** Checks revocation and cluster name, in addition to the standard validation. */
   private final class PeerCheck implements SslSocketAndEnginePeerVerifier {
     @Override
     public void verifyPeerCertificate(X509Certificate[] chain, String authType, Socket socket)

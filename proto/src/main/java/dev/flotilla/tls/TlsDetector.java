@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The first handler of each connection to a port with TLS. Connections that begin with plain text
- * are marked instead of closed, so that health probes need no certificates and everybody else is
- * told what is wrong.
+ * are marked instead of closed, so that health probes need no certificates and other callers get a
+ * clear error.
  */
 public final class TlsDetector extends OptionalSslHandler {
   private static final AttributeKey<Boolean> DETECTS =
@@ -43,7 +43,7 @@ public final class TlsDetector extends OptionalSslHandler {
 
   /** Null when the connection is not encrypted. */
   public static @Nullable SSLSession session(Channel connection) {
-    // Asked for each request; connections without TLS need not search their pipeline.
+    // Called for each request; connections without TLS need not search their pipeline.
     SslHandler tls =
         connection.hasAttr(DETECTS) ? connection.pipeline().get(SslHandler.class) : null;
     return tls == null ? null : tls.engine().getSession();

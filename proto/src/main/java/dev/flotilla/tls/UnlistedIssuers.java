@@ -7,8 +7,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Checks as another trust manager does, but names no authorities in the handshake (RFC 8446,
- * 4.2.4). BoringSSL reads that list once. After a change of authority, clients that choose their
+ * Delegates to another trust manager, but lists no authorities in the handshake (RFC 8446, 4.2.4).
+ * BoringSSL reads that list once. After a change of authority, clients that choose their
  * certificate by it would send none.
  */
 final class UnlistedIssuers extends X509ExtendedTrustManager {

@@ -1,6 +1,6 @@
 /**
- * TLS between the processes of a cluster: certificates and keys from files, which may change at any
- * time, and who the holder of a certificate is. What may not be here: who may do what.
+ * TLS between the processes of a cluster: reloadable certificates and keys, and certificate
+ * identities. Authorization does not belong here.
  */
 @NullMarked
 package dev.flotilla.tls;

@@ -11,7 +11,7 @@ public final class AdminAudit {
   private AdminAudit() {}
 
   /**
-   * @param caller address of whoever sent the command
+   * @param caller the caller's address
    */
   public static CompletableFuture<TransferLeadershipReply> transfer(
       NodeHandler node, String caller, TransferLeadershipRequest request) {
@@ -35,7 +35,7 @@ public final class AdminAudit {
   }
 
   /**
-   * @param caller address of whoever sent the command
+   * @param caller the caller's address
    */
   public static void change(
       NodeHandler node,

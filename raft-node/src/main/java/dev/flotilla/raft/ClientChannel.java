@@ -10,9 +10,10 @@ public interface ClientChannel {
   void reply(Reply reply);
 
   /**
-   * Sends a reply unless the client leaves too many unread. For requests without an effect only.
+   * Sends a reply unless the client has too many unread replies. Only for requests without side
+   * effects.
    *
-   * @return false when it is not sent; a small one must be sent instead
+   * @return false if not sent; the caller must then send a small error reply
    */
   default boolean offer(Reply reply) {
     reply(reply);

@@ -11,7 +11,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 public interface MemberChangeListener {
   void progress(ChangeMembersProgress progress);
 
-  /** Whether nothing more follows. */
+  /** Whether this is the final progress message. */
   static boolean isEnd(ChangeMembersProgress progress) {
     return switch (progress.getStage()) {
       case CHANGE_STAGE_DONE, CHANGE_STAGE_NOT_APPLIED, CHANGE_STAGE_UNKNOWN -> true;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A node's recent events: elections, leaders, membership changes, failed replicas. Memory holds the
- * last {@value #KEPT}; a follower can persist them. Thread-safe. Events are rare, so a lock is
+ * last {@value #KEPT}; a listener can persist them. Thread-safe. Events are rare, so a lock is
  * cheap enough.
  */
 public final class NodeEvents {
@@ -19,9 +19,9 @@ public final class NodeEvents {
   private static final long NUMBERS_PER_MILLI = 1_000;
 
   private final Clock clock;
-  private final Deque<NodeEvent> last = new ArrayDeque<>();
+  private final Deque<NodeEvent> recent = new ArrayDeque<>();
   private long number;
-  private @Nullable Consumer<NodeEvent> follower;
+  private @Nullable Consumer<NodeEvent> listener;
 
   public NodeEvents(Clock clock) {
     this.clock = clock;
@@ -34,26 +34,26 @@ public final class NodeEvents {
 
   public synchronized void add(NodeEvent.Builder event) {
     NodeEvent numbered = event.setNumber(++number).setAtMillis(clock.wallMillis()).build();
-    if (last.size() == KEPT) {
-      last.removeFirst();
+    if (recent.size() == KEPT) {
+      recent.removeFirst();
     }
-    last.addLast(numbered);
-    if (follower != null) {
-      follower.accept(numbered);
+    recent.addLast(numbered);
+    if (listener != null) {
+      listener.accept(numbered);
     }
   }
 
   /**
-   * Passes the events in memory, then every new one, to the follower. Calls are serialized and run
+   * Passes the events in memory, then every new one, to the listener. Calls are serialized and run
    * on the node's threads, so they must be short.
    */
-  public synchronized void follow(Consumer<NodeEvent> newFollower) {
-    last.forEach(newFollower);
-    follower = newFollower;
+  public synchronized void follow(Consumer<NodeEvent> newListener) {
+    recent.forEach(newListener);
+    listener = newListener;
   }
 
   /** The events in memory with a number above {@code seen}, ascending. */
   public synchronized List<NodeEvent> after(long seen) {
-    return last.stream().filter(event -> event.getNumber() > seen).toList();
+    return recent.stream().filter(event -> event.getNumber() > seen).toList();
   }
 }

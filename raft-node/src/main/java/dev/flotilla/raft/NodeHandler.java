@@ -32,15 +32,15 @@ public interface NodeHandler {
   /**
    * Records an administrative command and how it ended, see {@link AdminAudit}.
    *
-   * @param caller address of whoever sent it
+   * @param caller the caller's address
    */
   default void audit(String caller, String command, String result) {}
 
   /**
-   * Tells a node that its groups are new, if it waits for one. It then has to be started again; see
+   * Marks this node's groups as new, so that the next start bootstraps them; see
    * {@link RaftNode#toldToBegin}.
    *
-   * @return false when it waits for none
+   * @return false if no replica is waiting to be bootstrapped
    */
   default CompletableFuture<Boolean> begin() {
     return CompletableFuture.completedFuture(false);

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node: one log, replicas of any number of groups, and the threads that run them. {@link
- * #builder} uses defaults; {@link #start} takes every part.
+ * A node: one log, replicas of any number of groups, and the threads that run them.
+ * {@link #builder} uses defaults; {@link #start} takes all dependencies explicitly.
  */
 public final class RaftNode implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
@@ -168,8 +168,8 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Completes when the node, which waits for its groups, was told that they are new. Close it and
-   * start it again: it then begins them.
+   * Completes when {@link NodeHandler#begin} has marked the groups as new. Close and restart the
+   * node to bootstrap them.
    */
   public CompletableFuture<Void> toldToBegin() {
     return runtime.toldToBegin();

@@ -21,7 +21,7 @@ public record ReplicaSpec(
     boolean isNew,
     int maxCommandBytes,
     StateMachineFactory stateMachine) {
-  /** Enough for 1 MiB and what surrounds it. */
+  /** A 1 MiB value plus key and framing. */
   public static final int DEFAULT_MAX_COMMAND_BYTES = (1 << 20) + (16 << 10);
 
   /** The same group, declared new if this node is one of its founders. */

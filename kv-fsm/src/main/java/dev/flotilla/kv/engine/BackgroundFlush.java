@@ -18,8 +18,8 @@ final class BackgroundFlush implements Runnable {
   private final KvEngine engine;
   private final KvWrites writes;
   private final @Nullable Runnable durable;
-  private final AtomicBoolean begun = new AtomicBoolean();
-  private final CompletableFuture<Void> end = new CompletableFuture<>();
+  private final AtomicBoolean started = new AtomicBoolean();
+  private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
   /**
    * @param durable called after a flush; null = no flush
@@ -33,7 +33,7 @@ final class BackgroundFlush implements Runnable {
   /** Runs the write unless another thread has begun it. Never throws; {@link #await} does. */
   @Override
   public void run() {
-    if (!begun.compareAndSet(false, true)) {
+    if (!started.compareAndSet(false, true)) {
       return;
     }
     try {
@@ -41,9 +41,9 @@ final class BackgroundFlush implements Runnable {
       if (durable != null) {
         flush(durable);
       }
-      end.complete(null);
+      completion.complete(null);
     } catch (Throwable e) {
-      end.completeExceptionally(e);
+      completion.completeExceptionally(e);
     }
   }
 
@@ -51,17 +51,17 @@ final class BackgroundFlush implements Runnable {
    * A flush without disk space loses nothing: the engine holds the write, and the next flush
    * includes it.
    */
-  private void flush(Runnable told) {
+  private void flush(Runnable onDurable) {
     try {
       engine.flush();
     } catch (StateStorageException e) {
       if (DiskFullException.isCauseOf(e)) {
-        LOG.warn("not flushed, no room: {}", e.getMessage());
+        LOG.warn("flush skipped, disk full: {}", e.getMessage());
         return;
       }
       throw e;
     }
-    told.run();
+    onDurable.run();
   }
 
   /**
@@ -72,7 +72,7 @@ final class BackgroundFlush implements Runnable {
   void await() {
     run();
     try {
-      end.join();
+      completion.join();
     } catch (CompletionException e) {
       switch (e.getCause()) {
         case RuntimeException cause -> throw cause;
@@ -84,15 +84,15 @@ final class BackgroundFlush implements Runnable {
 
   /** Prevents the write, or waits for its end if it has begun. */
   void abandon() {
-    if (!begun.compareAndSet(false, true)) {
-      end.handle((done, failure) -> done).join();
+    if (!started.compareAndSet(false, true)) {
+      completion.handle((done, failure) -> done).join();
     }
   }
 
   /** Whether the write has ended and needs no retry. Only a lack of disk space is retried. */
   boolean isOver() {
-    return end.isDone()
-        && !(end.isCompletedExceptionally() && end.exceptionNow() instanceof NoRoomException);
+    return completion.isDone()
+        && !(completion.isCompletedExceptionally() && completion.exceptionNow() instanceof NoRoomException);
   }
 
   /** A new attempt of a failed write. */

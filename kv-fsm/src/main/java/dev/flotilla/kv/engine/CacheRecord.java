@@ -45,90 +45,90 @@ final class CacheRecord {
 
   static void write(
       byte[] ring,
-      int place,
+      int offset,
       byte[] key,
       byte[] value,
       int room,
       boolean isUnwritten,
       long previous) {
-    INT.set(ring, place, isUnwritten ? UNWRITTEN : WRITTEN);
-    INT.set(ring, place + ROOM, size(key.length, room) - HEAD_BYTES - key.length);
-    INT.set(ring, place + KEY_LENGTH, key.length);
-    INT.set(ring, place + VALUE_LENGTH, lengthOf(value));
-    LONG.set(ring, place + PREVIOUS, previous);
-    System.arraycopy(key, 0, ring, place + HEAD_BYTES, key.length);
-    System.arraycopy(value, 0, ring, place + HEAD_BYTES + key.length, value.length);
+    INT.set(ring, offset, isUnwritten ? UNWRITTEN : WRITTEN);
+    INT.set(ring, offset + ROOM, size(key.length, room) - HEAD_BYTES - key.length);
+    INT.set(ring, offset + KEY_LENGTH, key.length);
+    INT.set(ring, offset + VALUE_LENGTH, lengthOf(value));
+    LONG.set(ring, offset + PREVIOUS, previous);
+    System.arraycopy(key, 0, ring, offset + HEAD_BYTES, key.length);
+    System.arraycopy(value, 0, ring, offset + HEAD_BYTES + key.length, value.length);
   }
 
   /** Overwrites the value, which must fit, and marks the record as unwritten. */
-  static void replace(byte[] ring, int place, byte[] value) {
-    INT.set(ring, place, UNWRITTEN);
-    INT.set(ring, place + VALUE_LENGTH, lengthOf(value));
-    System.arraycopy(value, 0, ring, valuePlace(ring, place), value.length);
+  static void replace(byte[] ring, int offset, byte[] value) {
+    INT.set(ring, offset, UNWRITTEN);
+    INT.set(ring, offset + VALUE_LENGTH, lengthOf(value));
+    System.arraycopy(value, 0, ring, valueOffset(ring, offset), value.length);
   }
 
   /** Marks that the next record is at the ring's beginning, unless the ring ends here. */
-  static void writeEnd(byte[] ring, int place) {
-    if (place < ring.length) {
-      INT.set(ring, place, END);
+  static void writeEnd(byte[] ring, int offset) {
+    if (offset < ring.length) {
+      INT.set(ring, offset, END);
     }
   }
 
-  static boolean isEnd(byte[] ring, int place) {
-    return (int) INT.get(ring, place) == END;
+  static boolean isEnd(byte[] ring, int offset) {
+    return (int) INT.get(ring, offset) == END;
   }
 
-  static boolean isUnwritten(byte[] ring, int place) {
-    return (int) INT.get(ring, place) == UNWRITTEN;
+  static boolean isUnwritten(byte[] ring, int offset) {
+    return (int) INT.get(ring, offset) == UNWRITTEN;
   }
 
-  static int room(byte[] ring, int place) {
-    return (int) INT.get(ring, place + ROOM);
+  static int room(byte[] ring, int offset) {
+    return (int) INT.get(ring, offset + ROOM);
   }
 
-  static int size(byte[] ring, int place) {
-    return HEAD_BYTES + keyLength(ring, place) + room(ring, place);
+  static int size(byte[] ring, int offset) {
+    return HEAD_BYTES + keyLength(ring, offset) + room(ring, offset);
   }
 
-  static int keyLength(byte[] ring, int place) {
-    return (int) INT.get(ring, place + KEY_LENGTH);
+  static int keyLength(byte[] ring, int offset) {
+    return (int) INT.get(ring, offset + KEY_LENGTH);
   }
 
-  static long previous(byte[] ring, int place) {
-    return (long) LONG.get(ring, place + PREVIOUS);
+  static long previous(byte[] ring, int offset) {
+    return (long) LONG.get(ring, offset + PREVIOUS);
   }
 
-  static boolean isOf(byte[] ring, int place, byte[] key) {
-    int from = place + HEAD_BYTES;
-    return keyLength(ring, place) == key.length
+  static boolean isOf(byte[] ring, int offset, byte[] key) {
+    int from = offset + HEAD_BYTES;
+    return keyLength(ring, offset) == key.length
         && Arrays.mismatch(ring, from, from + key.length, key, 0, key.length) < 0;
   }
 
-  static byte[] key(byte[] ring, int place) {
-    int from = place + HEAD_BYTES;
-    return Arrays.copyOfRange(ring, from, from + keyLength(ring, place));
+  static byte[] key(byte[] ring, int offset) {
+    int from = offset + HEAD_BYTES;
+    return Arrays.copyOfRange(ring, from, from + keyLength(ring, offset));
   }
 
-  static byte[] value(byte[] ring, int place) {
-    int length = (int) INT.get(ring, place + VALUE_LENGTH);
+  static byte[] value(byte[] ring, int offset) {
+    int length = (int) INT.get(ring, offset + VALUE_LENGTH);
     if (length == ABSENT_LENGTH) {
       return KvEngine.ABSENT;
     }
-    int from = valuePlace(ring, place);
+    int from = valueOffset(ring, offset);
     return Arrays.copyOfRange(ring, from, from + length);
   }
 
   /** In the order of unsigned bytes. */
-  static int compareKeys(byte[] ring, int place, int otherPlace) {
-    int from = place + HEAD_BYTES;
-    int otherFrom = otherPlace + HEAD_BYTES;
+  static int compareKeys(byte[] ring, int offset, int otherOffset) {
+    int from = offset + HEAD_BYTES;
+    int otherFrom = otherOffset + HEAD_BYTES;
     return Arrays.compareUnsigned(
         ring,
         from,
-        from + keyLength(ring, place),
+        from + keyLength(ring, offset),
         ring,
         otherFrom,
-        otherFrom + keyLength(ring, otherPlace));
+        otherFrom + keyLength(ring, otherOffset));
   }
 
   /** The key's first two bytes as a number. */
@@ -136,8 +136,8 @@ final class CacheRecord {
     return prefix(key, 0, key.length);
   }
 
-  static int prefix(byte[] ring, int place) {
-    return prefix(ring, place + HEAD_BYTES, keyLength(ring, place));
+  static int prefix(byte[] ring, int offset) {
+    return prefix(ring, offset + HEAD_BYTES, keyLength(ring, offset));
   }
 
   private static int prefix(byte[] bytes, int from, int length) {
@@ -146,7 +146,7 @@ final class CacheRecord {
     return first << 8 | second;
   }
 
-  private static int valuePlace(byte[] ring, int place) {
-    return place + HEAD_BYTES + keyLength(ring, place);
+  private static int valueOffset(byte[] ring, int offset) {
+    return offset + HEAD_BYTES + keyLength(ring, offset);
   }
 }

@@ -42,11 +42,11 @@ final class DirtySegment implements KvWrites {
 
   @Override
   public void playInto(BiConsumer<byte[], byte[]> sink) {
-    int[] places = places();
+    int[] offsets = offsets();
     long[] order = new long[records];
     for (int i = 0; i < records; i++) {
       // Flips the sign bit, so that signed sorting gives the unsigned order.
-      order[i] = (firstBytes(places[i]) << ORDINAL_BITS | i) ^ Long.MIN_VALUE;
+      order[i] = (firstBytes(offsets[i]) << ORDINAL_BITS | i) ^ Long.MIN_VALUE;
     }
     Arrays.sort(order);
     for (int begin = 0; begin < records; ) {
@@ -54,43 +54,43 @@ final class DirtySegment implements KvWrites {
       while (end < records && order[end] >> ORDINAL_BITS == order[begin] >> ORDINAL_BITS) {
         end++;
       }
-      sortRun(order, begin, end, places);
+      sortRun(order, begin, end, offsets);
       begin = end;
     }
     for (int i = 0; i < records; i++) {
-      int place = places[ordinal(order[i])];
+      int offset = offsets[ordinal(order[i])];
       boolean isLast =
           i + 1 == records
-              || CacheRecord.compareKeys(ring, place, places[ordinal(order[i + 1])]) != 0;
+              || CacheRecord.compareKeys(ring, offset, offsets[ordinal(order[i + 1])]) != 0;
       if (isLast) {
-        sink.accept(CacheRecord.key(ring, place), CacheRecord.value(ring, place));
+        sink.accept(CacheRecord.key(ring, offset), CacheRecord.value(ring, offset));
       }
     }
   }
 
-  private int[] places() {
-    int[] places = new int[records];
+  private int[] offsets() {
+    int[] offsets = new int[records];
     int found = 0;
     for (long position = from; position < to; ) {
-      int place = (int) (position % ring.length);
-      if (CacheRecord.isEnd(ring, place)) {
-        position += ring.length - place;
+      int offset = (int) (position % ring.length);
+      if (CacheRecord.isEnd(ring, offset)) {
+        position += ring.length - offset;
         continue;
       }
-      if (CacheRecord.isUnwritten(ring, place)) {
-        places[found++] = place;
+      if (CacheRecord.isUnwritten(ring, offset)) {
+        offsets[found++] = offset;
       }
-      position += CacheRecord.size(ring, place);
+      position += CacheRecord.size(ring, offset);
     }
     if (found != records) {
       throw new IllegalStateException(found + " unwritten records instead of " + records);
     }
-    return places;
+    return offsets;
   }
 
-  private long firstBytes(int place) {
-    int at = place + CacheRecord.HEAD_BYTES;
-    int length = Math.min(SORTED_BYTES, CacheRecord.keyLength(ring, place));
+  private long firstBytes(int offset) {
+    int at = offset + CacheRecord.HEAD_BYTES;
+    int length = Math.min(SORTED_BYTES, CacheRecord.keyLength(ring, offset));
     long bytes = 0;
     for (int i = 0; i < SORTED_BYTES; i++) {
       bytes = bytes << 8 | (i < length ? ring[at + i] & 0xFF : 0);
@@ -99,11 +99,11 @@ final class DirtySegment implements KvWrites {
   }
 
   /** Sorts by the whole key, then by age, oldest first. */
-  private void sortRun(long[] order, int begin, int end, int[] places) {
+  private void sortRun(long[] order, int begin, int end, int[] offsets) {
     if (end - begin > SHORT_RUN) {
       Long[] run = new Long[end - begin];
       Arrays.setAll(run, i -> order[begin + i]);
-      Arrays.sort(run, (left, right) -> compare(left, right, places));
+      Arrays.sort(run, (left, right) -> compare(left, right, offsets));
       for (int i = 0; i < run.length; i++) {
         order[begin + i] = run[i];
       }
@@ -112,7 +112,7 @@ final class DirtySegment implements KvWrites {
     for (int i = begin + 1; i < end; i++) {
       long moving = order[i];
       int to = i;
-      while (to > begin && compare(order[to - 1], moving, places) > 0) {
+      while (to > begin && compare(order[to - 1], moving, offsets) > 0) {
         order[to] = order[to - 1];
         to--;
       }
@@ -120,8 +120,8 @@ final class DirtySegment implements KvWrites {
     }
   }
 
-  private int compare(long left, long right, int[] places) {
-    int byKey = CacheRecord.compareKeys(ring, places[ordinal(left)], places[ordinal(right)]);
+  private int compare(long left, long right, int[] offsets) {
+    int byKey = CacheRecord.compareKeys(ring, offsets[ordinal(left)], offsets[ordinal(right)]);
     return byKey != 0 ? byKey : Integer.compare(ordinal(left), ordinal(right));
   }
 

@@ -22,7 +22,7 @@ public final class EngineException extends StateStorageException {
     super(message, damage);
   }
 
-  /** The stored data is not what was written. */
+  /** The stored data is corrupt. */
   static EngineException damaged(String message) {
     return new EngineException(message, true);
   }

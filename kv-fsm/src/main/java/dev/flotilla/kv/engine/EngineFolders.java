@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * replaces ACTIVE atomically (H33, H42), so that a crash at any point leaves exactly one valid
  * generation in use.
  *
- * <p>ACTIVE.next exists before the first generation does. So a first start that was interrupted
- * differs from a store whose ACTIVE was lost: the first may begin again, the second holds data.
+ * <p>ACTIVE.next exists before the first generation does. This distinguishes an interrupted first
+ * start, which can be repeated, from a store that has data but lost ACTIVE.
  */
 final class EngineFolders {
   private static final Logger LOG = LoggerFactory.getLogger(EngineFolders.class);
@@ -52,8 +52,8 @@ final class EngineFolders {
   }
 
   /**
-   * A generation that is alone was in use: an install deletes it only after it has activated the
-   * next one.
+   * If only one generation exists, it was the active one: an install deletes the old generation
+   * only after activating the new one.
    */
   private @Nullable Path withoutActive() throws IOException {
     List<Path> generations =
@@ -166,7 +166,7 @@ final class EngineFolders {
     }
     Path parent = directory.toAbsolutePath().getParent();
     if (parent == null) {
-      throw new IOException("no folder can be made at " + directory);
+      throw new IOException("cannot create a folder at " + directory);
     }
     createDirectoriesDurably(parent);
     Files.createDirectory(directory);

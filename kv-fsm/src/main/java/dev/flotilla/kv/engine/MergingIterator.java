@@ -14,7 +14,7 @@ public final class MergingIterator {
   private final Iterator<Map.Entry<byte[], byte[]>> upper;
   private final KvEngine.Visitor visitor;
   private Map.@Nullable Entry<byte[], byte[]> next;
-  private boolean wanted = true;
+  private boolean continueScan = true;
 
   private MergingIterator(Iterator<Map.Entry<byte[], byte[]>> upper, KvEngine.Visitor visitor) {
     this.upper = upper;
@@ -38,29 +38,29 @@ public final class MergingIterator {
   }
 
   private boolean visitLower(byte[] key, byte[] value) {
-    while (wanted && next != null) {
+    while (continueScan && next != null) {
       int order = Arrays.compareUnsigned(next.getKey(), key);
       if (order > 0) {
         break;
       }
       visitUpper(next);
       if (order == 0) {
-        return wanted;
+        return continueScan;
       }
     }
-    wanted = wanted && visitor.visit(key, value);
-    return wanted;
+    continueScan = continueScan && visitor.visit(key, value);
+    return continueScan;
   }
 
   private void rest() {
-    while (wanted && next != null) {
+    while (continueScan && next != null) {
       visitUpper(next);
     }
   }
 
   private void visitUpper(Map.Entry<byte[], byte[]> entry) {
     if (!KvEngine.isAbsent(entry.getValue())) {
-      wanted = visitor.visit(entry.getKey(), entry.getValue());
+      continueScan = visitor.visit(entry.getKey(), entry.getValue());
     }
     advance();
   }

@@ -21,9 +21,9 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
- * RocksDB's native library in a folder of its own, where every start finds it again. Without this,
- * RocksDB copies it into the temporary folder at each start: a killed process leaves 17 MB there,
- * and nothing starts where that folder is mounted {@code noexec}.
+ * Caches RocksDB's native library in a fixed folder. By default RocksDB copies it to the temporary
+ * folder at each start, which leaks 17 MB per killed process and fails if that folder is mounted
+ * {@code noexec}.
  */
 public final class RocksDbLibrary {
   private static final String LOCK = "LOCK";
@@ -33,8 +33,7 @@ public final class RocksDbLibrary {
   private RocksDbLibrary() {}
 
   /**
-   * Loads the library, once in a process, from the first folder that allows it; returns that
-   * folder.
+   * Loads the library, once per process, from the first usable folder; returns that folder.
    *
    * @throws IOException naming the problem of each folder
    */
@@ -62,7 +61,7 @@ public final class RocksDbLibrary {
   /** Returns the library's file in this folder, after copying it there if missing or damaged. */
   static synchronized Path provide(Path folder) throws IOException {
     String name = Environment.getJniLibraryFileName("rocksdb");
-    // RocksDB.loadLibrary looks for another name than the jar has.
+    // RocksDB.loadLibrary expects a different file name than the one in the jar.
     Path library = folder.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
     try (JarFile jar = jar()) {
       ZipEntry entry = jar.getEntry(name);
@@ -73,7 +72,7 @@ public final class RocksDbLibrary {
         return library;
       }
       Files.createDirectories(folder);
-      // Processes that start at once take turns; the lock ends with its process.
+      // Serializes concurrent starts. The lock is released when the process exits.
       try (FileChannel channel =
               FileChannel.open(
                   folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -96,7 +95,7 @@ public final class RocksDbLibrary {
       return new JarFile(
           new File(RocksDB.class.getProtectionDomain().getCodeSource().getLocation().toURI()));
     } catch (URISyntaxException e) {
-      throw new IOException("the path of RocksDB's jar is no URI", e);
+      throw new IOException("the path of RocksDB's jar is not a valid URI", e);
     }
   }
 

@@ -48,8 +48,8 @@ public final class RocksDbResources implements AutoCloseable {
     env = Env.getDefault();
     env.setBackgroundThreads(options.flushThreads(), Priority.HIGH);
     env.setBackgroundThreads(options.compactionThreads(), Priority.LOW);
-    // The replicas of a group compact at the same time. Requests come first; if compactions fall
-    // far behind, RocksDB holds the writes back.
+    // All replicas of a group compact at the same time, so give requests priority. RocksDB stalls
+    // writes if compactions fall far behind.
     env.lowerThreadPoolCPUPriority(Priority.LOW);
     cache = new LRUCache(options.cacheBytes());
     writeBufferManager = new WriteBufferManager(options.memtableBytes(), cache);

@@ -45,7 +45,7 @@ final class WriteBackCache {
    * The ring's size divided by a segment's size. The frozen and the active segment together take
    * half of the ring.
    */
-  private static final int SEGMENT_PART = 4;
+  private static final int SEGMENTS_PER_RING = 4;
 
   private static final int WAYS = 8;
   private static final int BYTES_PER_SLOT = 64;
@@ -53,7 +53,7 @@ final class WriteBackCache {
   private static final int MAX_CAPACITY = 1 << 30;
   private static final int MAX_CHAINS = 1 << 12;
   private static final int BYTES_PER_CHAIN = 512;
-  private static final long NOWHERE = -1;
+  private static final long NOT_FOUND = -1;
   private static final int TAG_BITS = 16;
   private static final long TAG_MASK = (1L << TAG_BITS) - 1;
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
@@ -65,7 +65,7 @@ final class WriteBackCache {
   private final long[] index;
 
   /** Positions of unwritten records that were dropped from a full bucket. Nearly always empty. */
-  private final Map<byte[], Long> crowdedOut = new TreeMap<>(Arrays::compareUnsigned);
+  private final Map<byte[], Long> overflow = new TreeMap<>(Arrays::compareUnsigned);
 
   /**
    * Position of the last record per key prefix of two bytes; several prefixes may share a chain.
@@ -91,7 +91,7 @@ final class WriteBackCache {
               .formatted(capacityBytes, MIN_CAPACITY, MAX_CAPACITY));
     }
     ring = new byte[capacityBytes / CacheRecord.ALIGNMENT * CacheRecord.ALIGNMENT];
-    segmentBytes = ring.length / SEGMENT_PART;
+    segmentBytes = ring.length / SEGMENTS_PER_RING;
     index = new long[Integer.highestOneBit(capacityBytes / BYTES_PER_SLOT - 1) * 2];
     chains = new long[Math.min(MAX_CHAINS, Integer.highestOneBit(capacityBytes / BYTES_PER_CHAIN))];
     // Position 0, the initial value in index and chains, must be outside the ring.
@@ -103,10 +103,10 @@ final class WriteBackCache {
   byte @Nullable [] get(byte[] key) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
-    if (position == NOWHERE) {
+    if (position == NOT_FOUND) {
       return null;
     }
-    byte[] value = CacheRecord.value(ring, place(position));
+    byte[] value = CacheRecord.value(ring, offset(position));
     if (position < head - ring.length / 2) {
       keep(key, hash, value);
     }
@@ -124,7 +124,7 @@ final class WriteBackCache {
 
   private boolean keep(byte[] key, long hash, byte[] value) {
     int size = CacheRecord.size(key.length, value.length);
-    if (size > segmentBytes / SEGMENT_PART) {
+    if (size > segmentBytes / SEGMENTS_PER_RING) {
       return true; // too large: would displace too many other records
     }
     if (!hasRoomFor(size) && !isFrozen() && unwritten == 0) {
@@ -159,12 +159,12 @@ final class WriteBackCache {
     long position = locate(key, hash);
     int room = value.length;
     if (position >= activeFrom) {
-      int place = place(position);
-      if (CacheRecord.room(ring, place) >= value.length) {
-        if (!CacheRecord.isUnwritten(ring, place)) {
+      int offset = offset(position);
+      if (CacheRecord.room(ring, offset) >= value.length) {
+        if (!CacheRecord.isUnwritten(ring, offset)) {
           unwritten++;
         }
-        CacheRecord.replace(ring, place, value);
+        CacheRecord.replace(ring, offset, value);
         return;
       }
       room += room / 2; // spare room, since the value is growing
@@ -178,8 +178,8 @@ final class WriteBackCache {
     int slot = find(key, XXH3.hashBytesToLong(key));
     if (slot >= 0) {
       index[slot] = 0;
-    } else if (!crowdedOut.isEmpty()) {
-      crowdedOut.remove(key);
+    } else if (!overflow.isEmpty()) {
+      overflow.remove(key);
     }
   }
 
@@ -213,15 +213,15 @@ final class WriteBackCache {
   void release() {
     frozenFrom = activeFrom;
     frozenPrefixes.clear();
-    if (!crowdedOut.isEmpty()) {
-      crowdedOut.values().removeIf(position -> position < frozenFrom);
+    if (!overflow.isEmpty()) {
+      overflow.values().removeIf(position -> position < frozenFrom);
     }
   }
 
   void clear() {
     Arrays.fill(index, 0);
     Arrays.fill(chains, 0);
-    crowdedOut.clear();
+    overflow.clear();
     activePrefixes.clear();
     frozenPrefixes.clear();
     activeFrom = frozenFrom = head;
@@ -238,21 +238,21 @@ final class WriteBackCache {
 
   private void append(byte[] key, long hash, byte[] value, int room, boolean isUnwritten) {
     int size = CacheRecord.size(key.length, room);
-    int place = place(head);
-    if (place + size > ring.length) {
-      CacheRecord.writeEnd(ring, place);
-      head += ring.length - place; // records do not wrap around
-      place = 0;
+    int offset = offset(head);
+    if (offset + size > ring.length) {
+      CacheRecord.writeEnd(ring, offset);
+      head += ring.length - offset; // records do not wrap around
+      offset = 0;
     }
     if (head + size - frozenFrom > ring.length) {
-      throw new IllegalStateException("what is not written yet would be overwritten");
+      throw new IllegalStateException("unwritten records would be overwritten");
     }
     int prefix = CacheRecord.prefix(key);
     int chain = prefix & (chains.length - 1);
-    CacheRecord.write(ring, place, key, value, room, isUnwritten, chains[chain]);
+    CacheRecord.write(ring, offset, key, value, room, isUnwritten, chains[chain]);
     chains[chain] = head;
     activePrefixes.set(prefix);
-    point(key, hash, head);
+    updateIndex(key, hash, head);
     head += size;
   }
 
@@ -261,11 +261,11 @@ final class WriteBackCache {
     if (slot >= 0) {
       return position(slot);
     }
-    if (crowdedOut.isEmpty()) {
-      return NOWHERE;
+    if (overflow.isEmpty()) {
+      return NOT_FOUND;
     }
-    Long position = crowdedOut.get(key);
-    return position == null ? NOWHERE : position;
+    Long position = overflow.get(key);
+    return position == null ? NOT_FOUND : position;
   }
 
   private int find(byte[] key, long hash) {
@@ -274,23 +274,23 @@ final class WriteBackCache {
     for (int slot = bucket; slot < bucket + WAYS; slot++) {
       if ((index[slot] & TAG_MASK) == tag
           && position(slot) >= head - ring.length
-          && CacheRecord.isOf(ring, place(position(slot)), key)) {
+          && CacheRecord.isOf(ring, offset(position(slot)), key)) {
         return slot;
       }
     }
     return -1;
   }
 
-  private void point(byte[] key, long hash, long position) {
+  private void updateIndex(byte[] key, long hash, long position) {
     int slot = find(key, hash);
     if (slot < 0) {
-      if (!crowdedOut.isEmpty() && crowdedOut.replace(key, position) != null) {
+      if (!overflow.isEmpty() && overflow.replace(key, position) != null) {
         return;
       }
       slot = oldest(bucket(hash));
       long oldest = position(slot);
       if (oldest >= frozenFrom) {
-        crowdedOut.put(CacheRecord.key(ring, place(oldest)), oldest);
+        overflow.put(CacheRecord.key(ring, offset(oldest)), oldest);
       }
     }
     index[slot] = position << TAG_BITS | tag(hash);
@@ -318,7 +318,7 @@ final class WriteBackCache {
     return index[slot] >>> TAG_BITS;
   }
 
-  private int place(long position) {
+  private int offset(long position) {
     return (int) (position % ring.length);
   }
 
@@ -375,15 +375,15 @@ final class WriteBackCache {
     private void collect(int prefix) {
       long position = chains[prefix & (chains.length - 1)];
       while (position >= frozenFrom) {
-        int place = place(position);
-        if (CacheRecord.prefix(ring, place) == prefix) {
-          byte[] key = CacheRecord.key(ring, place);
+        int offset = offset(position);
+        if (CacheRecord.prefix(ring, offset) == prefix) {
+          byte[] key = CacheRecord.key(ring, offset);
           if (Arrays.compareUnsigned(key, from) >= 0
               && locate(key, XXH3.hashBytesToLong(key)) == position) {
-            records.add(new SimpleImmutableEntry<>(key, CacheRecord.value(ring, place)));
+            records.add(new SimpleImmutableEntry<>(key, CacheRecord.value(ring, offset)));
           }
         }
-        position = CacheRecord.previous(ring, place);
+        position = CacheRecord.previous(ring, offset);
       }
     }
   }

@@ -27,7 +27,7 @@ public final class WriteBackEngine implements KvEngine {
   private static final int TREE_ENTRY_BYTES = 100;
 
   private final KvEngine engine;
-  private final Executor drains;
+  private final Executor executor;
   private final int scannedPrefix;
   private final WriteBackCache ring;
   private final BiConsumer<byte[], byte[]> buffer = this::buffer;
@@ -41,24 +41,24 @@ public final class WriteBackEngine implements KvEngine {
   private long treeBytes;
 
   /** The write to the engine in progress, or null. */
-  private @Nullable BackgroundFlush drain;
+  private @Nullable BackgroundFlush backgroundWrite;
 
   /** Called when the data of the next background write is durable. */
-  private @Nullable Runnable flushWanted;
+  private @Nullable Runnable flushCallback;
 
   private boolean closed;
 
   /**
    * @param engine closed with this one; must allow reads by one thread while another writes, unless
-   *     {@code drains} runs tasks on the calling thread
-   * @param drains runs the writes to the engine; if it drops or delays a task, the first caller
+   *     {@code executor} runs tasks on the calling thread
+   * @param executor runs the writes to the engine; if it drops or delays a task, the first caller
    *     that needs the result runs it
    * @param bytes approximate memory in total; at least 8 KiB
    * @param scannedPrefix keys whose first two bytes are at least this number are scanned frequently
    */
-  public WriteBackEngine(KvEngine engine, Executor drains, int bytes, int scannedPrefix) {
+  public WriteBackEngine(KvEngine engine, Executor executor, int bytes, int scannedPrefix) {
     this.engine = engine;
-    this.drains = drains;
+    this.executor = executor;
     this.scannedPrefix = scannedPrefix;
     this.ring = new WriteBackCache(bytes / 5 * 4);
   }
@@ -66,9 +66,9 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public byte @Nullable [] get(byte[] key) {
     checkOpen();
-    byte[] known = isScanned(key) ? inTrees(key) : ring.get(key);
-    if (known != null) {
-      return KvEngine.isAbsent(known) ? null : known;
+    byte[] cached = isScanned(key) ? inTrees(key) : ring.get(key);
+    if (cached != null) {
+      return KvEngine.isAbsent(cached) ? null : cached;
     }
     byte[] stored = engine.get(key);
     if (!isScanned(key)) {
@@ -79,9 +79,9 @@ public final class WriteBackEngine implements KvEngine {
 
   private void keep(byte[] key, byte[] value) {
     if (!ring.keep(key, value)) {
-      settle();
-      if (drain == null) {
-        startDrain(); // a few unwritten records must not prevent the ring from caching reads
+      releaseIfWritten();
+      if (backgroundWrite == null) {
+        startBackgroundWrite(); // a few unwritten records must not prevent the ring from caching reads
       }
     }
   }
@@ -124,10 +124,10 @@ public final class WriteBackEngine implements KvEngine {
       writeThrough(writes);
       return;
     }
-    settle();
+    releaseIfWritten();
     if (!ring.hasRoomFor(treeBytes + size.maxBytes())) {
-      awaitDrain();
-      startDrain();
+      awaitBackgroundWrite();
+      startBackgroundWrite();
     }
     writes.playInto(buffer);
   }
@@ -146,7 +146,7 @@ public final class WriteBackEngine implements KvEngine {
 
   /** Writes directly to the engine, after all earlier writes. */
   private void writeThrough(KvWrites writes) {
-    drainAll();
+    writeAll();
     engine.write(writes);
     writes.playInto((key, _) -> ring.forget(key));
   }
@@ -154,43 +154,43 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public void flush() {
     checkOpen();
-    drainAll();
+    writeAll();
     engine.flush();
   }
 
   @Override
   public void flushBehind(Runnable durable) {
     checkOpen();
-    settle();
-    if (drain != null && flushWanted == null) {
-      // Only one can wait, for the next write. In an idle group that may take long; all it costs is
-      // a longer replay after a restart. A log that must shrink calls flush instead.
-      flushWanted = durable;
+    releaseIfWritten();
+    if (backgroundWrite != null && flushCallback == null) {
+      // Defer at most one flush to the next background write. In an idle group that may take long,
+      // but only lengthens the replay after a restart. Urgent log compaction calls flush().
+      flushCallback = durable;
       return;
     }
-    awaitDrain();
-    flushWanted = durable;
-    startDrain();
+    awaitBackgroundWrite();
+    flushCallback = durable;
+    startBackgroundWrite();
   }
 
   @Override
   public void checkpoint(String directory) {
     checkOpen();
-    drainAll();
+    writeAll();
     engine.checkpoint(directory);
   }
 
   @Override
   public void install(String directory) {
     checkOpen();
-    if (drain != null) {
-      drain.abandon();
+    if (backgroundWrite != null) {
+      backgroundWrite.abandon();
       // Kept for a retry, in case the install fails and the old content stays.
-      drain = drain.again();
+      backgroundWrite = backgroundWrite.again();
     }
     engine.install(directory);
-    drain = null;
-    flushWanted = null;
+    backgroundWrite = null;
+    flushCallback = null;
     ring.clear();
     tree = newTree();
     frozenTree = newTree();
@@ -201,8 +201,8 @@ public final class WriteBackEngine implements KvEngine {
   public void close() {
     if (!closed) {
       closed = true;
-      if (drain != null) {
-        drain.abandon();
+      if (backgroundWrite != null) {
+        backgroundWrite.abandon();
       }
       engine.close();
     }
@@ -212,20 +212,20 @@ public final class WriteBackEngine implements KvEngine {
    * Freezes the collected records and has another thread write them. No other write may be in
    * progress.
    */
-  private void startDrain() {
+  private void startBackgroundWrite() {
     DirtySegment segment = ring.freeze();
     frozenTree = tree;
     tree = newTree();
     treeBytes = 0;
-    drain = new BackgroundFlush(engine, new Frozen(segment, frozenTree), flushWanted);
-    flushWanted = null;
-    drains.execute(drain);
+    backgroundWrite = new BackgroundFlush(engine, new Frozen(segment, frozenTree), flushCallback);
+    flushCallback = null;
+    executor.execute(backgroundWrite);
   }
 
   /** Releases the frozen records if their write has ended, or throws its exception. */
-  private void settle() {
-    if (drain != null && drain.isOver()) {
-      awaitDrain();
+  private void releaseIfWritten() {
+    if (backgroundWrite != null && backgroundWrite.isOver()) {
+      awaitBackgroundWrite();
     }
   }
 
@@ -234,26 +234,26 @@ public final class WriteBackEngine implements KvEngine {
    *
    * @throws NoRoomException when the disk is full; the write is kept and retried later
    */
-  private void awaitDrain() {
-    if (drain == null) {
+  private void awaitBackgroundWrite() {
+    if (backgroundWrite == null) {
       return;
     }
     try {
-      drain.await();
+      backgroundWrite.await();
     } catch (NoRoomException e) {
-      drain = drain.again();
+      backgroundWrite = backgroundWrite.again();
       throw e;
     }
-    drain = null;
+    backgroundWrite = null;
     ring.release();
     frozenTree = newTree();
   }
 
-  private void drainAll() {
-    awaitDrain();
+  private void writeAll() {
+    awaitBackgroundWrite();
     if (ring.hasUnwritten() || !tree.isEmpty()) {
-      startDrain();
-      awaitDrain();
+      startBackgroundWrite();
+      awaitBackgroundWrite();
     }
   }
 

@@ -14,7 +14,8 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * A state machine over an engine. Subclasses execute commands and queries and sweep what expired.
+ * A state machine over an engine. Subclasses execute commands and queries and sweep expired
+ * records.
  *
  * <p>Batches differ between replicas, so no effect may depend on them: periodic work such as the
  * sweep runs once per entry.
@@ -105,7 +106,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     } catch (NoRoomException e) {
       // Nothing has reached the engine, so reload its state. The caller applies these entries
       // again.
-      state.withdraw();
+      state.discardStaged();
       expiry.load();
       failed = false;
       throw e;
@@ -185,10 +186,10 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   /**
-   * Asks for a command once a record's time is over.
+   * Schedules a command for the earliest expiry.
    *
-   * @param tick makes the command from the index after which it is proposed, or 0. The steps of one
-   *     removal must differ: the same command is proposed again only after a pause
+   * @param tick builds the command from the applied index, or 0. Consecutive sweep commands must
+   *     differ, because an identical command is proposed again only after a delay
    */
   protected final Optional<Wake> wakeForExpiry(LongFunction<byte[]> tick) {
     OptionalLong earliestMillis = expiry.earliestMillis();

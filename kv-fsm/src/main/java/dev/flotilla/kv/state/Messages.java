@@ -11,8 +11,8 @@ public final class Messages {
   private Messages() {}
 
   /**
-   * Returns null for bytes that are no such message. Keys and values refer to the bytes and are
-   * copied once, into their record, so the bytes must not change.
+   * Returns null if the bytes are malformed. The message aliases the array, so the array must not
+   * change.
    */
   public static <M> @Nullable M parse(Parser<M> parser, byte[] bytes) {
     CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();

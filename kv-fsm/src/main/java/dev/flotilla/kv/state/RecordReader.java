@@ -55,7 +55,7 @@ public final class RecordReader {
     return value;
   }
 
-  /** Bytes that follow their number. */
+  /** Reads length-prefixed bytes. */
   public byte[] readBytes() {
     int count = readInt();
     if (count > bytes.length - position) {
@@ -65,7 +65,6 @@ public final class RecordReader {
     return Arrays.copyOfRange(bytes, position - count, position);
   }
 
-  /** All bytes that are left. */
   public byte[] readRest() {
     byte[] rest = Arrays.copyOfRange(bytes, position, bytes.length);
     position = bytes.length;

@@ -49,12 +49,12 @@ public abstract class ReplicatedState {
   }
 
   /** Discards staged changes and reloads the engine's state. */
-  public void withdraw() {
+  public void discardStaged() {
     staged.discard();
     load();
   }
 
-  /** Begins changes that {@link #rollback} can undo; ends with the next mark or commit. */
+  /** Sets a savepoint for {@link #rollback}, valid until the next mark or commit. */
   public void mark() {
     staged.mark();
     digestAtMark = digest;
@@ -78,7 +78,7 @@ public abstract class ReplicatedState {
     return staged.get(key);
   }
 
-  /** Reads the record of a session. Whoever creates one must have asked for it here. */
+  /** Reads a session record. Must be called before a session is created. */
   protected byte @Nullable [] session(byte[] key) {
     return get(key);
   }
@@ -154,7 +154,7 @@ public abstract class ReplicatedState {
     applied = position;
   }
 
-  /** Adds an action that stages what changes too often to be staged each time. */
+  /** Registers a hook that stages frequently changing records once per commit. */
   public final void beforeCommit(Runnable action) {
     beforeCommit.add(action);
   }
@@ -164,7 +164,7 @@ public abstract class ReplicatedState {
     return stateHash(digest);
   }
 
-  /** The same for a digest that was computed anew. */
+  /** The state hash for a recomputed digest. */
   public final long stateHash(long recomputedDigest) {
     return StateDigest.ofState(recomputedDigest, clockMillis, groupRecord());
   }

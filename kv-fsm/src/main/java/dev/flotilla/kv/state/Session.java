@@ -16,8 +16,8 @@ public final class Session {
   private static final int VERSION = 2;
 
   /**
-   * Answers kept beside the newest one. Only state machines whose answers hold keys and values
-   * reach this limit before that of the window.
+   * Size limit of the stored answers; the newest is always kept. Reached before the window limit
+   * only if answers contain keys and values.
    */
   private static final int MAX_BYTES = 1 << 20;
 

@@ -34,13 +34,13 @@ public final class SessionTable {
   private final Supplier<? extends SessionLimits> limits;
 
   /**
-   * Sessions used by the current apply. A client has many commands in one apply, and its session is
-   * as large as their answers: so it is read and written once.
+   * Sessions used by the current apply. Cached so that a large session is read and written once per
+   * batch instead of once per command.
    */
-  private final NavigableMap<byte[], Found> open = new TreeMap<>(Arrays::compareUnsigned);
+  private final NavigableMap<byte[], CachedSession> open = new TreeMap<>(Arrays::compareUnsigned);
 
   /**
-   * @param limits as they are at the time of each command
+   * @param limits supplies the current limits for each command
    */
   public SessionTable(
       ReplicatedState state, ExpiryIndex expiry, Supplier<? extends SessionLimits> limits) {
@@ -51,7 +51,7 @@ public final class SessionTable {
   }
 
   /**
-   * A command of a client that numbers its commands.
+   * A command with a client sequence number.
    *
    * @param session engine key of the session's record
    * @param ackedBelow the client has the answers of all commands below this number
@@ -61,7 +61,7 @@ public final class SessionTable {
 
   public sealed interface Answer {}
 
-  /** The answer of the command, now or when it was executed. */
+  /** The command's result, new or from the session. */
   public record Given(byte[] bytes) implements Answer {}
 
   /** Not executed now. Whether it was executed earlier is unknown. */
@@ -70,13 +70,13 @@ public final class SessionTable {
   /** Not executed. */
   public record Invalid(String reason) implements Answer {}
 
-  /** Executes the command, unless it was executed before: then it gets the same answer. */
+  /** Executes the command, or returns the stored answer for a duplicate. */
   public Answer once(NumberedCommand command, Supplier<byte[]> effect) {
     long seq = command.seq();
     if (seq <= 0 || seq == Long.MAX_VALUE || command.ackedBelow() < 0) {
       return new Invalid("the sequence number is out of range");
     }
-    Found found = find(command.session());
+    CachedSession found = find(command.session());
     if (seq < command.ackedBelow() || found.session.isOver(seq)) {
       return new Expired();
     }
@@ -95,21 +95,21 @@ public final class SessionTable {
     return new Given(answer);
   }
 
-  private static final class Found {
+  private static final class CachedSession {
     /** The stored record; null when there is none. */
     private final byte @Nullable [] record;
 
     private final Session session;
     private boolean changed;
 
-    Found(byte @Nullable [] record, Session session) {
+    CachedSession(byte @Nullable [] record, Session session) {
       this.record = record;
       this.session = session;
     }
   }
 
-  private Found find(byte[] key) {
-    Found found = open.get(key);
+  private CachedSession find(byte[] key) {
+    CachedSession found = open.get(key);
     if (found != null && state.clockMillis() < retiredAt(found.session)) {
       return found;
     }
@@ -119,23 +119,23 @@ public final class SessionTable {
     return found;
   }
 
-  private Found read(byte[] key) {
+  private CachedSession read(byte[] key) {
     byte[] record = state.session(key);
     long clockMillis = state.clockMillis();
     if (record == null) {
-      return new Found(null, new Session(clockMillis, 0));
+      return new CachedSession(null, new Session(clockMillis, 0));
     }
     Session session = Session.decode(record);
     if (clockMillis >= forgottenAt(session)) {
-      return new Found(record, new Session(clockMillis, session.indexedAtMillis()));
+      return new CachedSession(record, new Session(clockMillis, session.indexedAtMillis()));
     }
     if (clockMillis >= retiredAt(session)) {
       session.retire();
     }
-    return new Found(record, session);
+    return new CachedSession(record, session);
   }
 
-  private void remember(Found found, NumberedCommand command, byte[] answer) {
+  private void remember(CachedSession found, NumberedCommand command, byte[] answer) {
     Session session = found.session;
     session.remember(
         command.seq(),
@@ -151,7 +151,7 @@ public final class SessionTable {
 
   /** Stages a session that was changed; the next command reads it again. */
   private void write(byte[] key) {
-    Found found = open.remove(key);
+    CachedSession found = open.remove(key);
     if (found != null && found.changed) {
       state.replace(key, found.record, found.session.encode());
     }

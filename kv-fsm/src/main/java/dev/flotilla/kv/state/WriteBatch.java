@@ -20,7 +20,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   private final KvEngine engine;
   private final NavigableMap<byte[], byte[]> staged = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** What was staged for each key changed since the mark; null = nothing. */
+  /** Undo log: keys changed since the mark, and their previously staged values (null = none). */
   private final List<byte[]> changedKeys = new ArrayList<>();
 
   private final List<byte @Nullable []> changedValues = new ArrayList<>();
@@ -50,7 +50,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
     put(key, KvEngine.ABSENT);
   }
 
-  /** Begins changes that {@link #rollback} can undo. */
+  /** Sets a savepoint for {@link #rollback}. */
   void mark() {
     marked = true;
     changedKeys.clear();

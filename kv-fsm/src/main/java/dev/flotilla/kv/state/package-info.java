@@ -1,7 +1,6 @@
 /**
- * What replicated state machines over a {@link dev.flotilla.kv.engine.KvEngine} have in common:
- * records under one digest, the replicated clock, clients' sessions, records that expire. What the
- * records mean is the state machine's business.
+ * Shared parts of state machines built on a {@link dev.flotilla.kv.engine.KvEngine}: state digest,
+ * replicated clock, client sessions and expiry. Each state machine defines its own records.
  */
 @NullMarked
 package dev.flotilla.kv.state;

@@ -15,7 +15,7 @@ import org.awaitility.Awaitility;
  */
 final class LostDisk implements FaultCase {
   private static final Pattern NOT_COUNTED =
-      Pattern.compile("node \\d+ is bound to replica \\w+, what \\w+ says is not counted");
+      Pattern.compile("node \\d+ is registered as replica \\w+, ignoring replica \\w+");
 
   private final boolean oldOneReturns;
   private int victim;

@@ -84,11 +84,11 @@ final class NodeLog {
   List<String> deeds() {
     String text = text();
     Set<String> deeds = new LinkedHashSet<>();
-    tell(deeds, text, "written anew from the other copy", "copied the good copy");
+    tell(deeds, text, "restored from the other copy", "copied the good copy");
     tell(deeds, text, "is set aside in", "set its state aside");
     tell(
         deeds, text, "snapshot .*deleted|snapshot is damaged and not used", "dropped the snapshot");
-    tell(deeds, text, "gives up its|rejoins its group|groups \\[1] rejoin", "became a new replica");
+    tell(deeds, text, "rejoins its group|groups \\[1] rejoin", "became a new replica");
     tell(deeds, text, "g1: LEARNER in term", "learned until it was promoted");
     tell(deeds, text, "installed|INSTALL", "took a snapshot of a peer");
     return deeds.isEmpty() ? List.of("went on") : new ArrayList<>(deeds);

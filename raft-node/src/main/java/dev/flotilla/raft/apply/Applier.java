@@ -50,7 +50,7 @@ public final class Applier {
   public static final long PAGE_BYTES = 1L << 20;
 
   /** Limits how long replies and progress reports wait for the end of a pass. */
-  private static final int MAX_WORKS_PER_PASS = 1_024;
+  private static final int MAX_TASKS_PER_PASS = 1_024;
 
   private final Clock clock;
   private final ApplyEvent.Listener listener;
@@ -92,7 +92,7 @@ public final class Applier {
     retryBlocked(startedNanos);
     boolean more;
     synchronized (queue) {
-      while (!queue.isEmpty() && taken.size() < MAX_WORKS_PER_PASS) {
+      while (!queue.isEmpty() && taken.size() < MAX_TASKS_PER_PASS) {
         taken.add(queue.remove());
       }
       more = !queue.isEmpty();
@@ -140,9 +140,9 @@ public final class Applier {
     }
   }
 
-  private void change(StateMachineHandle handle, ApplierWork work, Deque<ApplierWork> behind) {
+  private void change(StateMachineHandle handle, ApplierWork work, Deque<ApplierWork> following) {
     if (work instanceof ApplierWork.Apply apply) {
-      apply(handle, apply, behind);
+      apply(handle, apply, following);
     } else if (work instanceof ApplierWork.Install install) {
       install(handle, install);
     }
@@ -158,7 +158,7 @@ public final class Applier {
       } while (handle.blocked.untilRetryNanos(nowNanos) == 0);
       if (handle.blocked.isEmpty() && handle.failure == null) {
         handle.waitsForRoom = false;
-        log.info("{}: room again, applied up to {}", handle.name, handle.machine.applied().index());
+        log.info("{}: disk space available again, applied up to {}", handle.name, handle.machine.applied().index());
         listener.onEvent(new ApplyEvent.RoomChanged(handle.group, true));
       }
     }
@@ -178,7 +178,7 @@ public final class Applier {
     if (!handle.waitsForRoom) {
       handle.waitsForRoom = true;
       log.warn(
-          "{}: commands are refused, no room to apply what follows {}: {}",
+          "{}: refusing commands, no disk space to apply entries after {}: {}",
           handle.name,
           handle.machine.applied().index(),
           String.valueOf(cause.getCause()));
@@ -189,14 +189,14 @@ public final class Applier {
 
   /** Applies the entries, together with those queued directly behind them, up to one page. */
   private void apply(
-      StateMachineHandle handle, ApplierWork.Apply first, Deque<ApplierWork> behind) {
+      StateMachineHandle handle, ApplierWork.Apply first, Deque<ApplierWork> following) {
     List<Entry> entries = first.entries();
     List<Proposal> proposals = first.proposals();
     long bytes = first.bytes();
-    while (behind.peek() instanceof ApplierWork.Apply next
+    while (following.peek() instanceof ApplierWork.Apply next
         && next.group() == first.group()
         && bytes + next.bytes() <= PAGE_BYTES) {
-      behind.remove();
+      following.remove();
       if (entries == first.entries()) {
         entries = new ArrayList<>(entries);
         proposals = new ArrayList<>(proposals);
@@ -250,7 +250,7 @@ public final class Applier {
     Entry last = entries.getLast();
     if (applied.index() != last.index() || applied.term() != last.term()) {
       throw new IllegalStateException(
-          "state machine stands at " + applied + " after entry " + last.index());
+          "state machine is at " + applied + " after entry " + last.index());
     }
     if (results.size() != entries.size()) {
       throw new IllegalStateException(
@@ -310,7 +310,7 @@ public final class Applier {
           continue;
         }
         if (call.isExpired(nowNanos)) {
-          waitedTooLong(call);
+          replyTimeout(call);
           continue;
         }
         byte[] result = handle.machine.query(call.takeBody().toByteArray(), query.groupMillis());
@@ -354,7 +354,7 @@ public final class Applier {
     for (StateMachineHandle handle : handles.values()) {
       nextNanos = Math.min(nextNanos, handle.blocked.expire(nowNanos, replies));
       for (Iterator<ApplierWork.Query> all = handle.waiting.iterator(); all.hasNext(); ) {
-        long waitsUntil = ClientCall.expire(all.next().calls(), nowNanos, this::waitedTooLong);
+        long waitsUntil = ClientCall.expire(all.next().calls(), nowNanos, this::replyTimeout);
         nextNanos = Math.min(nextNanos, waitsUntil);
         if (waitsUntil == Long.MAX_VALUE) {
           all.remove();
@@ -364,7 +364,7 @@ public final class Applier {
     return nextNanos == Long.MAX_VALUE ? Long.MAX_VALUE : nextNanos - nowNanos;
   }
 
-  private void waitedTooLong(ClientCall query) {
+  private void replyTimeout(ClientCall query) {
     replies.notApplied(query, ErrorCode.ERROR_CODE_TIMEOUT, "the query waited too long");
   }
 
@@ -476,7 +476,7 @@ public final class Applier {
       applied = handle.machine.applied();
       wake = handle.machine.wake();
     } catch (Throwable e) {
-      fail(handle, "asking what it waits for", e);
+      fail(handle, "reading its next wake-up", e);
       return;
     }
     boolean sameWake = wake.equals(handle.publishedWake);
@@ -495,14 +495,14 @@ public final class Applier {
     }
   }
 
-  private void fail(StateMachineHandle handle, String doing, Throwable cause) {
-    handle.failure = "state machine failed " + doing + ": " + cause;
+  private void fail(StateMachineHandle handle, String operation, Throwable cause) {
+    handle.failure = "state machine failed " + operation + ": " + cause;
     boolean storage =
         cause instanceof StateStorageException || cause instanceof UncheckedIOException;
     log.error(
         "{}: state machine failed {}; {} stops",
         handle.name,
-        doing,
+        operation,
         storage ? "the node" : "its replica",
         cause);
     for (ApplierWork.Query query : handle.waiting) {
@@ -517,7 +517,7 @@ public final class Applier {
     if (storage) {
       int damaged =
           cause instanceof StateStorageException state && state.isDamage() ? handle.group : 0;
-      listener.onEvent(new ApplyEvent.StorageFailed(handle.name + ": " + doing, damaged, cause));
+      listener.onEvent(new ApplyEvent.StorageFailed(handle.name + ": " + operation, damaged, cause));
     } else {
       listener.onEvent(new ApplyEvent.MachineFailed(handle.group, handle.failure, cause));
     }

@@ -16,39 +16,39 @@ import java.util.List;
 final class BlockedApplies {
   private static final long RETRY_NANOS = 100_000_000L;
 
-  private final ArrayDeque<ApplierWork> works = new ArrayDeque<>();
+  private final ArrayDeque<ApplierWork> queue = new ArrayDeque<>();
   private long retryNanos;
 
   boolean isEmpty() {
-    return works.isEmpty();
+    return queue.isEmpty();
   }
 
   void refused(ApplierWork work, long nowNanos) {
-    works.addFirst(work);
+    queue.addFirst(work);
     retryNanos = nowNanos + RETRY_NANOS;
   }
 
   void add(ApplierWork work) {
-    works.addLast(work);
+    queue.addLast(work);
   }
 
   /** Nanoseconds until the next retry; {@link Long#MAX_VALUE} when nothing is blocked. */
   long untilRetryNanos(long nowNanos) {
-    return works.isEmpty() ? Long.MAX_VALUE : Math.max(0, retryNanos - nowNanos);
+    return queue.isEmpty() ? Long.MAX_VALUE : Math.max(0, retryNanos - nowNanos);
   }
 
   ApplierWork takeFirst() {
-    return works.removeFirst();
+    return queue.removeFirst();
   }
 
   /** The work behind the first, so that several entries can be applied in one call. */
   Deque<ApplierWork> rest() {
-    return works;
+    return queue;
   }
 
   List<ApplierWork> takeAll() {
-    List<ApplierWork> all = new ArrayList<>(works);
-    works.clear();
+    List<ApplierWork> all = new ArrayList<>(queue);
+    queue.clear();
     return all;
   }
 
@@ -58,7 +58,7 @@ final class BlockedApplies {
    */
   long expire(long nowNanos, ReplyOutbox replies) {
     long nextNanos = Long.MAX_VALUE;
-    for (ApplierWork work : works) {
+    for (ApplierWork work : queue) {
       if (work instanceof ApplierWork.Apply apply) {
         for (PendingProposals.Proposal proposal : apply.proposals()) {
           nextNanos =

@@ -45,7 +45,7 @@ final class Commitment {
     return true;
   }
 
-  /** Lets the node apply what is both committed and durable. */
+  /** Releases entries for applying once they are both committed and durable. */
   void announce(EntryLog log, Outbox out) {
     long ready = Math.min(commitIndex, log.durableIndex());
     if (ready > announcedIndex) {

@@ -125,8 +125,8 @@ final class ConfigChange {
         && new Quorum(target).holds(ready);
   }
 
-  /** Starts a change that the leader itself wants. The effective membership must be settled. */
-  void go(Membership target) {
+  /** Starts a change initiated by the leader itself. The effective membership must be settled. */
+  void propose(Membership target) {
     append(firstStep(replica.memberships.effective(), target), 0);
     replication.broadcast();
   }

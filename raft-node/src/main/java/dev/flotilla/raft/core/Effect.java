@@ -86,20 +86,17 @@ public sealed interface Effect {
 
   /**
    * A peer reports that the committed membership at {@code index} excludes this node, which was
-   * away when it was removed (H49). Emitted once.
+   * offline when it was removed (H49). Emitted once.
    */
   record RemovalLearned(int from, long index) implements Effect {}
 
   /**
-   * The logs of this replica and of {@code node} have the same term at {@code index} and other
-   * content up to there. Emitted once a term.
+   * The logs of this replica and of {@code node} have the same term at {@code index} but different
+   * checksums. Emitted once per term.
    */
   record LogDiffers(int node, long index) implements Effect {}
 
-  /**
-   * A quorum has another log than this replica, which must give up its log, its state and its
-   * identity.
-   */
+  /** This replica's log differs from a quorum's. It must discard its log, state and identity. */
   record LogRefuted(long index) implements Effect {}
 
   record MembershipChanged(Membership membership, long index) implements Effect {}

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Elections (thesis 3.4, 3.6.1) with pre-vote (9.6). Replicas refuse to vote while they hear from a
  * live leader (4.2.3).
  *
- * <p>A follower that misses its leader first asks whether it could win. It raises its term only
- * when a quorum misses the leader too and has no more complete log. So a replica that was
+ * <p>A follower whose election timeout expires first asks whether it could win. It raises its term only
+ * when a quorum has lost the leader too and has no more up-to-date log. So a replica that was
  * disconnected, paused or removed (H49) returns without disturbing the group.
  *
  * <p>Refused requests cause no deadlock (H15):
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>The first election</b> of a group needs the votes of all voters, since an empty log may be
  * new or lost; see {@link ReplicaState#needsAllVotes}.
  *
- * <p><b>Lease reads.</b> A leader with a lease relies on its followers to vote for nobody for
+ * <p><b>Lease reads.</b> A leader with a lease relies on its followers not to vote for
  * {@code electionTimeoutMin} after they heard from it. This promise survives a broken connection
  * (which does not prove the leader dead), a higher term and the follower's restart. Without lease
  * reads the promise only serves liveness, and a broken connection to the leader ends it at once.
@@ -48,10 +48,10 @@ final class Election {
   private boolean leaderLost;
 
   /** Until then election timeouts are short, because the connection to the leader broke. */
-  private long hastyUntilNanos = Progress.NEVER;
+  private long shortTimeoutUntilNanos = Progress.NEVER;
 
-  /** An overdue election timeout was extended. Happens once, until a leader is heard. */
-  private boolean overslept;
+  /** Whether an overdue election timeout was extended. Allowed once per leader contact. */
+  private boolean timeoutExtended;
 
   /** Votes in the current campaign; present exactly while PRE_CANDIDATE or CANDIDATE. */
   private @Nullable VoteTally tally;
@@ -66,11 +66,11 @@ final class Election {
     RaftOptions options = replica.options;
     if (options.leaseReads()) {
       leaderContactNanos = now;
-      await(drawTimeout());
+      resetTimer(randomTimeout());
     } else {
       leaderContactNanos = Progress.NEVER;
       // A live leader is usually heard within this short wait. If not, pre-vote protects it.
-      await(draw(options.heartbeatNanos(), options.electionTimeoutMinNanos()));
+      resetTimer(randomBetween(options.heartbeatNanos(), options.electionTimeoutMinNanos()));
     }
     if (replica.quorum().isAlone(replica.self)) {
       deadlineNanos = now; // there is no leader to wait for
@@ -92,14 +92,14 @@ final class Election {
   void heardFromLeader() {
     leaderContactNanos = replica.nowNanos;
     leaderLost = false;
-    overslept = false;
-    hastyUntilNanos = Progress.NEVER;
-    await(drawTimeout());
+    timeoutExtended = false;
+    shortTimeoutUntilNanos = Progress.NEVER;
+    resetTimer(randomTimeout());
   }
 
   /** Leadership ended: waits a full election timeout for the next leader. */
   void leadershipLost() {
-    await(drawTimeout());
+    resetTimer(randomTimeout());
   }
 
   void campaignEnded() {
@@ -116,9 +116,9 @@ final class Election {
       return;
     }
     leaderLost = true;
-    hastyUntilNanos = replica.nowNanos + replica.options.electionTimeoutMaxNanos();
+    shortTimeoutUntilNanos = replica.nowNanos + replica.options.electionTimeoutMaxNanos();
     long spread = replica.options.leaderLostElectionNanos();
-    long wait = draw(0, spread) + (afterOthers ? spread : 0);
+    long wait = randomBetween(0, spread) + (afterOthers ? spread : 0);
     deadlineNanos = Math.min(deadlineNanos, notBeforeLeaseEnd(replica.nowNanos + wait));
   }
 
@@ -129,10 +129,10 @@ final class Election {
     long late = replica.nowNanos - deadlineNanos;
     if (replica.role == Role.FOLLOWER
         && late > replica.options.electionTimeoutMinNanos()
-        && !overslept) {
+        && !timeoutExtended) {
       // This process was paused, not the leader (H28): handle the messages in the queue first.
-      overslept = true;
-      await(replica.options.heartbeatNanos());
+      timeoutExtended = true;
+      resetTimer(replica.options.heartbeatNanos());
       return;
     }
     startPreVote();
@@ -143,7 +143,7 @@ final class Election {
     VoteTally answers = new VoteTally(replica.quorum(), replica.needsAllVotes());
     answers.record(replica.self, true);
     tally = answers;
-    await(drawRetry());
+    resetTimer(randomRetryTimeout());
     long lastIndex = replica.log.lastIndex();
     long lastTerm = replica.log.lastTerm();
     for (int voter : otherVoters()) {
@@ -158,7 +158,7 @@ final class Election {
     campaigns++;
     VoteTally answers = new VoteTally(replica.quorum(), replica.needsAllVotes());
     tally = answers;
-    await(drawRetry());
+    resetTimer(randomRetryTimeout());
     long lastIndex = replica.log.lastIndex();
     long lastTerm = replica.log.lastTerm();
     for (int voter : otherVoters()) {
@@ -188,7 +188,7 @@ final class Election {
     boolean grant =
         request.term() > replica.term()
             && replica.mayVote()
-            && !isLoyal()
+            && !hasLiveLeader()
             && replica.log.isUpToDate(request.lastLogIndex(), request.lastLogTerm());
     replica.out.sendWhenDurable(
         new PreVoteReply(
@@ -206,7 +206,7 @@ final class Election {
    */
   void onPreVoteReply(PreVoteReply reply, long incarnation) {
     if (!replica.isMember(reply.from())) {
-      return; // it was not asked
+      return; // non-members get no pre-vote request
     }
     if (reply.removedAt() != 0) {
       onRemoval(reply);
@@ -228,14 +228,14 @@ final class Election {
   }
 
   /**
-   * This replica was away when the group removed it, and no leader sends to it any more. The sender
-   * of the answer holds the committed entry, so the answer is valid from any replica and at any
-   * age.
+   * This replica was offline when the group removed it, and no leader sends to it any more. The
+   * sender of the answer holds the committed entry, so the answer is valid from any replica and at
+   * any age.
    */
   private void onRemoval(PreVoteReply reply) {
-    boolean known = replica.isToldRemoved();
-    replica.tellRemoved(reply.removedAt());
-    if (known || !replica.isToldRemoved()) {
+    boolean known = replica.isRemovalReported();
+    replica.onRemovalReported(reply.removedAt());
+    if (known || !replica.isRemovalReported()) {
       return;
     }
     if (replica.role == Role.PRE_CANDIDATE || replica.role == Role.CANDIDATE) {
@@ -246,7 +246,7 @@ final class Election {
 
   /** Whether to ignore a vote request of a later term because a leader is alive. */
   boolean ignores(VoteRequest request) {
-    return !request.leadershipTransfer() && isLoyal();
+    return !request.leadershipTransfer() && hasLiveLeader();
   }
 
   /** Handles a request of the current term. */
@@ -263,7 +263,7 @@ final class Election {
         roles.toFollower(replica.term(), 0);
       }
       replica.voteState.voteFor(request.from());
-      await(drawRetry());
+      resetTimer(randomRetryTimeout());
     }
     replica.out.sendWhenDurable(new VoteReply(replica.self, request.from(), replica.term(), grant));
   }
@@ -312,7 +312,7 @@ final class Election {
   }
 
   /** Whether a leader is alive, this replica included. */
-  boolean isLoyal() {
+  boolean hasLiveLeader() {
     if (replica.isLeader()) {
       return true; // a leader without a quorum steps down by itself (check-quorum)
     }
@@ -329,7 +329,7 @@ final class Election {
     return others;
   }
 
-  private void await(long nanos) {
+  private void resetTimer(long nanos) {
     deadlineNanos = notBeforeLeaseEnd(replica.nowNanos + nanos);
   }
 
@@ -340,22 +340,22 @@ final class Election {
         : deadline;
   }
 
-  private long drawTimeout() {
-    return draw(
+  private long randomTimeout() {
+    return randomBetween(
         replica.options.electionTimeoutMinNanos(), replica.options.electionTimeoutMaxNanos());
   }
 
   /** How long to wait for a campaign's outcome, this replica's own or one that it voted for. */
-  private long drawRetry() {
-    if (replica.nowNanos < hastyUntilNanos) {
+  private long randomRetryTimeout() {
+    if (replica.nowNanos < shortTimeoutUntilNanos) {
       long spread = replica.options.leaderLostElectionNanos();
-      long least = Math.max(spread / 2, replica.options.heartbeatNanos());
-      return draw(least, least + spread);
+      long min = Math.max(spread / 2, replica.options.heartbeatNanos());
+      return randomBetween(min, min + spread);
     }
-    return drawTimeout();
+    return randomTimeout();
   }
 
-  private long draw(long min, long max) {
+  private long randomBetween(long min, long max) {
     return min + replica.random.nextLong(Math.max(1, max - min));
   }
 }

@@ -13,7 +13,7 @@ package dev.flotilla.raft.core;
  */
 public record Entry(long index, long term, EntryKind kind, long stampMillis, byte[] payload) {
 
-  /** What an entry counts in every byte limit, in addition to its payload. */
+  /** Per-entry overhead counted in all byte limits. */
   public static final int OVERHEAD_BYTES = 48;
 
   public Entry {

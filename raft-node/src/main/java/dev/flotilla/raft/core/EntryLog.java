@@ -13,7 +13,7 @@ import java.util.List;
  * durableIndex + 1 .. lastIndex}.
  */
 final class EntryLog {
-  /** Kept although nobody waits for it: a lost message is sent again, a follower may lead next. */
+  /** Minimum cached tail, for retransmissions and for a follower that becomes leader. */
   private static final long MIN_CACHED_BYTES = 64 << 10;
 
   private final LogReader stored;
@@ -85,7 +85,7 @@ final class EntryLog {
   long termAt(long index) {
     if (!holdsTermOf(index)) {
       throw new IllegalStateException(
-          "term of " + index + " asked of a log " + base.index() + ".." + lastIndex);
+          "term of " + index + " is outside the log " + base.index() + ".." + lastIndex);
     }
     return terms.termAt(index);
   }
@@ -100,8 +100,8 @@ final class EntryLog {
   }
 
   /**
-   * The first of these positions where another log, with equal terms there, differs from this one;
-   * -1 for none. Learns the other log's checksum if this one's is unknown.
+   * The first index at which another log has the same term but a different checksum; -1 for none.
+   * Adopts the other log's checksum if this one's is unknown.
    *
    * @param otherChain the other log's checksum at {@code index}
    * @param next its entries after {@code index}
@@ -221,7 +221,7 @@ final class EntryLog {
   List<Entry> slice(long from, long to, long maxBytes) {
     if (from <= base.index() || to > lastIndex || from > to) {
       throw new IllegalStateException(
-          from + ".." + to + " asked of a log " + (base.index() + 1) + ".." + lastIndex);
+          from + ".." + to + " is outside the log " + (base.index() + 1) + ".." + lastIndex);
     }
     if (from == sharedFrom && to == sharedTo && maxBytes == sharedMaxBytes) {
       return sharedSlice;

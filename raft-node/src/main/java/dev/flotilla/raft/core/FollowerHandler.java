@@ -17,8 +17,8 @@ final class FollowerHandler {
   private final LogComparison comparison;
 
   /**
-   * Whether the log does not name the leader as a member. Its commit index is not followed until it
-   * does: a true leader's log names it.
+   * Whether the leader is not a member according to our log. Its commit index is ignored until it
+   * is; a legitimate leader replicates the membership that contains it.
    */
   private boolean leaderUnknown;
 
@@ -31,9 +31,8 @@ final class FollowerHandler {
   }
 
   /**
-   * Accepts the sender as the leader of the current term. Only that leader sends such messages, so
-   * two members that do prove a fault. An unknown node proves nothing: its claim gives way to that
-   * of a member.
+   * Accepts the sender as the leader of the current term. Two members that claim the same term are
+   * a fatal error. A member's claim overrides that of an unknown node.
    *
    * @return whether the sender is followed
    */
@@ -92,7 +91,7 @@ final class FollowerHandler {
     accept(request, verified);
   }
 
-  /** Returns false for an unknown node that contradicts what is committed. */
+  /** Returns false if an unknown node sends entries that conflict with committed ones. */
   private boolean store(AppendEntries request, long baseIndex) {
     EntryLog log = replica.log;
     List<Entry> entries = request.entries();
@@ -104,7 +103,7 @@ final class FollowerHandler {
       index++;
     }
     if (known == entries.size()) {
-      return true; // a repetition: it says nothing about what follows in our log, which stays (H21)
+      return true; // duplicate: must not truncate the entries that follow (H21)
     }
     if (index <= replica.commitment.index()) {
       if (leaderUnknown) {
@@ -165,10 +164,10 @@ final class FollowerHandler {
     if (!follow(heartbeat.from(), incarnation)) {
       return;
     }
-    boolean meant =
+    boolean addressedToUs =
         heartbeat.toIncarnation() == 0
             || heartbeat.toIncarnation() == replica.identity.incarnation();
-    if (meant && !leaderUnknown) {
+    if (addressedToUs && !leaderUnknown) {
       replica.commitment.advanceTo(heartbeat.commitIndex(), replica.log);
     }
     replica.out.sendWhenDurable(

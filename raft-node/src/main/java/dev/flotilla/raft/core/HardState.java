@@ -1,8 +1,8 @@
 package dev.flotilla.raft.core;
 
 /**
- * What a replica must never forget (thesis figure 3.1). It is on disk before any message reveals
- * it.
+ * A replica's persistent term and vote (thesis figure 3.1). It is on disk before any message
+ * reveals it.
  *
  * @param term latest term seen; never decreases
  * @param vote the node voted for in {@code term}, or {@link #NO_VOTE}

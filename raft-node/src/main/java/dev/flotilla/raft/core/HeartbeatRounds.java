@@ -19,11 +19,11 @@ import java.util.function.IntToLongFunction;
  * lease has expired.
  */
 final class HeartbeatRounds {
-  /** The round of an answer that answers none. */
+  /** The round number of a reply that acknowledges no round. */
   static final long NO_ROUND = 0;
 
   /** Rounds whose send time is kept. An answer to an older one does not extend the lease. */
-  private static final int REMEMBERED = 64;
+  private static final int TRACKED_ROUNDS = 64;
 
   /** Number of heartbeat phases. All groups of a node share them. */
   private static final int PHASES = 4;
@@ -33,7 +33,7 @@ final class HeartbeatRounds {
   private final IntToLongFunction ackedRoundOf;
   private final IntToLongFunction ackedRoundSentOf;
   private final IntToLongFunction lastContactOf;
-  private final long[] sentNanos = new long[REMEMBERED];
+  private final long[] sentNanos = new long[TRACKED_ROUNDS];
 
   /** The last round sent in this term; 0 before the first. */
   private long round;
@@ -87,7 +87,7 @@ final class HeartbeatRounds {
    */
   void send(boolean quiesce) {
     round++;
-    sentNanos[(int) (round % REMEMBERED)] = replica.nowNanos;
+    sentNanos[(int) (round % TRACKED_ROUNDS)] = replica.nowNanos;
     for (Progress progress : followers.all()) {
       replica.out.sendNow(heartbeatTo(progress, quiesce));
     }
@@ -108,8 +108,8 @@ final class HeartbeatRounds {
     }
     if (answeredRound > progress.ackedRound) {
       progress.ackedRound = answeredRound;
-      if (round - answeredRound < REMEMBERED) {
-        progress.ackedRoundSentNanos = sentNanos[(int) (answeredRound % REMEMBERED)];
+      if (round - answeredRound < TRACKED_ROUNDS) {
+        progress.ackedRoundSentNanos = sentNanos[(int) (answeredRound % TRACKED_ROUNDS)];
       }
     }
     heardFrom(progress);
@@ -131,7 +131,7 @@ final class HeartbeatRounds {
 
   /**
    * No other leader can be elected before this time (thesis 6.4.1). It is counted from the moment
-   * the answered rounds were sent (H4).
+   * the acknowledged rounds were sent (H4).
    */
   long leaseEndNanos() {
     return replica.quorum().reached(ackedRoundSentOf)

@@ -71,7 +71,7 @@ public sealed interface Input {
   /**
    * The connection to {@code peer} broke, or was missing when a message had to be sent.
    *
-   * @param deferCampaign if that was the leader, others shall campaign first
+   * @param deferCampaign if the peer is the leader, let other followers campaign first
    */
   record PeerUnreachable(int peer, boolean deferCampaign) implements Input {
     public PeerUnreachable(int peer) {

@@ -33,11 +33,11 @@ final class Invariants {
             || replica.voteState.vote() == voteBefore,
         "a vote is kept for the whole term");
     require(commit >= commitBefore, "the commit index never goes back");
-    require(commit <= log.lastIndex(), "what is committed is in the log");
-    require(log.base().index() <= announced, "only what was handed over is compacted");
-    require(announced <= commit, "only what is committed is handed over");
-    require(announced <= log.durableIndex(), "only what is on disk is handed over");
-    require(log.durableIndex() <= log.lastIndex(), "only what is in the log is on disk");
+    require(commit <= log.lastIndex(), "commit index <= last index");
+    require(log.base().index() <= announced, "base index <= announced index");
+    require(announced <= commit, "announced index <= commit index");
+    require(announced <= log.durableIndex(), "announced index <= durable index");
+    require(log.durableIndex() <= log.lastIndex(), "durable index <= last index");
     require(log.lastTerm() <= term, "no entry is newer than the term");
     checkRole();
     if (ledBefore && replica.isLeader() && term == termBefore) {
@@ -62,14 +62,14 @@ final class Invariants {
       }
       case PRE_CANDIDATE -> require(replica.leader == 0, "a pre-candidate knows no leader");
       case FOLLOWER, LEARNER ->
-          require(replica.leader != replica.self, "who does not lead is not the leader");
+          require(replica.leader != replica.self, "a follower is not its own leader");
     }
     require(replica.isLeader() || followers.all().isEmpty(), "only a leader has followers");
   }
 
   private void checkProgress(Progress progress) {
-    require(progress.matchIndex < progress.nextIndex, "what matches was sent");
-    require(progress.nextIndex <= replica.log.lastIndex() + 1, "only what exists was sent");
+    require(progress.matchIndex < progress.nextIndex, "match index < next index");
+    require(progress.nextIndex <= replica.log.lastIndex() + 1, "next index <= last index + 1");
     require(
         progress.state == Progress.State.REPLICATE || progress.inflights.count() == 0,
         "appends are in flight only where the logs are known to agree");

@@ -83,12 +83,12 @@ final class LeadershipTransfer {
   @Nullable Progress bestFollower() {
     Progress best = null;
     for (Progress progress : followers.all()) {
-      boolean fit =
+      boolean eligible =
           replica.memberships.effective().voters().contains(progress.node)
               && progress.state != Progress.State.SNAPSHOT
               && replica.nowNanos - progress.lastContactNanos
                   < replica.options.electionTimeoutMinNanos();
-      if (fit && (best == null || progress.matchIndex > best.matchIndex)) {
+      if (eligible && (best == null || progress.matchIndex > best.matchIndex)) {
         best = progress;
       }
     }

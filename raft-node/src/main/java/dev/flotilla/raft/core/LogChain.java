@@ -5,20 +5,20 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * A checksum of the log up to each position. That of an entry covers the entry and the checksum
- * before it, so two replicas with equal checksums have equal logs up to there.
+ * A chained checksum for each log index. Each covers its entry and the previous checksum, so equal
+ * checksums imply equal log prefixes.
  *
- * <p>Log matching (thesis 3.5) promises this for equal index and term. The checksum finds out when
- * the promise is broken: by a bug, by memory that flipped a bit, or by a forged message. It is no
- * protection against a sender that computes checksums too.
+ * <p>Log matching (thesis 3.5) guarantees this for equal index and term. The checksum detects
+ * violations caused by bugs, bit flips in memory or forged messages. It does not stop an attacker
+ * who computes checksums too.
  *
- * <p>Four bytes an entry, in memory only. The disk holds the checksum at the log's base; those of
- * the entries are computed again at start, from what was read.
+ * <p>Takes four bytes per entry, in memory only. The disk stores the checksum at the log's base;
+ * the others are recomputed at startup.
  */
 final class LogChain {
   /**
-   * After damage, a log may begin again at the position of its state machine, whose checksum was
-   * lost. It and those after it are not compared until a leader has told one.
+   * After corruption, a log may restart at the applied index without a checksum. Checksums are then
+   * not compared until a leader supplies one.
    */
   static final int UNKNOWN = 0;
 
@@ -49,7 +49,7 @@ final class LogChain {
     values[0] = base.chain();
   }
 
-  /** The checksum of a log that has this entry after a position with checksum {@code before}. */
+  /** Extends the checksum {@code before} by one entry. */
   int after(int before, Entry entry) {
     if (before == UNKNOWN) {
       return UNKNOWN;
@@ -77,7 +77,7 @@ final class LogChain {
     return values[head + (int) (index - baseIndex)];
   }
 
-  /** Takes over the leader's checksum at the log's end, if it is unknown here. */
+  /** Adopts the leader's checksum at the log's end, if it is unknown here. */
   void learnLast(int value) {
     if (values[head + size - 1] == UNKNOWN) {
       values[head + size - 1] = value;

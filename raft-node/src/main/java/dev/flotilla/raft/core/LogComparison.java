@@ -3,14 +3,14 @@ package dev.flotilla.raft.core;
 import dev.flotilla.raft.core.Message.LogDiffers;
 
 /**
- * Handles logs that differ although their positions are equal, see {@link LogChain}. One of the two
- * replicas is wrong, and both look the same to each other. So a quorum decides:
+ * Handles logs that differ despite equal index and term, see {@link LogChain}. One of the two
+ * replicas is wrong, but neither can tell which. So a quorum decides:
  *
  * <pre>
- *   follower  refuses the append: its checksum at that index is another
- *   leader    does not count the follower, and names it in its log
- *   leader    has committed in its term: a quorum has its log. The follower gives up its own
- *   leader    is refused by a quorum: it gives up its log itself
+ *   follower  refuses the append: its checksum at that index differs
+ *   leader    does not count the follower, and logs an error
+ *   leader    has committed in its term: a quorum has its log. The follower discards its own
+ *   leader    is refused by a quorum: it discards its own log
  * </pre>
  *
  * <p>A leader with a wrong log does no harm until then: it cannot commit in its term, and without
@@ -51,7 +51,7 @@ final class LogComparison {
 
   /** The leader says that a quorum has its log. */
   private void onVerdict(LogDiffers verdict) {
-    // Only what was found here too: one false message must not cost a replica its log.
+    // Act only on a mismatch seen locally: one forged message must not destroy the log.
     if (verdict.from() == replica.leader && refusedTerm == replica.term()) {
       replica.out.emit(new Effect.LogRefuted(refusedIndex));
     }
@@ -78,7 +78,9 @@ final class LogComparison {
     }
   }
 
-  /** Entries of the leader's own term are right by definition: nobody else makes any. */
+  /**
+   * Entries of the current term are correct by definition, because only this leader creates them.
+   */
   private boolean refusesOlderEntries(int node) {
     Progress progress = followers.find(node);
     long index = progress == null ? 0 : progress.differsAt;

@@ -17,18 +17,19 @@ final class MembershipHistory {
   /** Bytes of the log read at a time when a replica starts. */
   private static final long RECOVERY_PAGE_BYTES = 1 << 20;
 
-  private record At(long index, Membership membership) {}
+  private record IndexedMembership(long index, Membership membership) {}
 
-  private final List<At> history = new ArrayList<>();
+  private final List<IndexedMembership> history = new ArrayList<>();
   private Quorum quorum;
 
   MembershipHistory(SnapshotMeta base) {
-    history.add(new At(base.index(), base.membership()));
+    history.add(new IndexedMembership(base.index(), base.membership()));
     quorum = new Quorum(base.membership());
   }
 
   /**
-   * Reads the stored entries once, for their memberships and for what {@code log} keeps of them.
+   * Scans the stored entries once to recover the memberships, and the terms and checksums of
+   * {@code log}.
    */
   static MembershipHistory recover(LogReader stored, EntryLog log) {
     MembershipHistory memberships = new MembershipHistory(log.base());
@@ -77,9 +78,9 @@ final class MembershipHistory {
    * The latest membership that contains the node, among the one effective at {@code index} and
    * those after it; null when none does.
    */
-  @Nullable Membership lastHolding(int node, long index) {
+  @Nullable Membership lastContaining(int node, long index) {
     for (int i = history.size() - 1; i >= 0; i--) {
-      At at = history.get(i);
+      IndexedMembership at = history.get(i);
       if (at.membership().contains(node)) {
         return at.membership();
       }
@@ -96,7 +97,7 @@ final class MembershipHistory {
    */
   long removalOf(int node, long commitIndex) {
     for (int i = history.size() - 1; i >= 0; i--) {
-      At at = history.get(i);
+      IndexedMembership at = history.get(i);
       if (at.membership().contains(node)) {
         return 0;
       }
@@ -126,15 +127,15 @@ final class MembershipHistory {
   boolean mayCampaign(int node, ReplicaIdentity identity, long commitIndex) {
     boolean latest = true;
     for (int i = history.size() - 1; i >= 0; i--) {
-      At at = history.get(i);
+      IndexedMembership at = history.get(i);
       boolean committed = at.index() <= commitIndex;
       if (at.membership().contains(node)) {
-        boolean meant = means(at.membership(), node, identity);
-        if (latest && !meant) {
+        boolean sameReplica = refersTo(at.membership(), node, identity);
+        if (latest && !sameReplica) {
           return false;
         }
         latest = false;
-        if (meant
+        if (sameReplica
             && (committed
                 ? at.membership().isVoter(node)
                 : at.membership().voters().contains(node))) {
@@ -149,10 +150,10 @@ final class MembershipHistory {
   }
 
   /**
-   * Whether the membership means this very replica of the node. If the node is not registered, this
-   * holds only while no member is, and not for a replica that replaces a lost one.
+   * Whether the membership refers to this incarnation of the node. An unregistered node matches
+   * only if no member is registered and the replica does not replace a lost one.
    */
-  private static boolean means(Membership membership, int node, ReplicaIdentity identity) {
+  private static boolean refersTo(Membership membership, int node, ReplicaIdentity identity) {
     long registered = membership.incarnationOf(node);
     return registered == 0
         ? !membership.isInitialised() && !identity.replacement()
@@ -164,7 +165,7 @@ final class MembershipHistory {
       throw new IllegalStateException(
           "membership at " + index + " after one at " + effectiveIndex());
     }
-    history.add(new At(index, membership));
+    history.add(new IndexedMembership(index, membership));
     quorum = new Quorum(membership);
   }
 
@@ -192,7 +193,7 @@ final class MembershipHistory {
   /** A snapshot replaces every membership in the log, newer ones too (H40). */
   void resetTo(SnapshotMeta base) {
     history.clear();
-    history.add(new At(base.index(), base.membership()));
+    history.add(new IndexedMembership(base.index(), base.membership()));
     quorum = new Quorum(base.membership());
   }
 }

@@ -105,7 +105,7 @@ final class MembershipReconciler {
       next = withPromoted(membership);
     }
     if (next != null) {
-      change.go(next);
+      change.propose(next);
     }
   }
 
@@ -119,7 +119,7 @@ final class MembershipReconciler {
     boolean complete = true;
     for (int node : membership.all()) {
       Member member = membership.member(node);
-      long heard = heardAs(node);
+      long heard = liveIncarnationOf(node);
       if (!member.isRegistered() && heard != 0) {
         members.put(node, member.registeredAs(heard));
         changed = true;
@@ -136,22 +136,22 @@ final class MembershipReconciler {
     for (int voter : next.voters()) {
       registered += next.incarnationOf(voter) != 0 ? 1 : 0;
     }
-    boolean newcomerWaits =
+    boolean promotionPending =
         next.learners().stream().anyMatch(learner -> next.member(learner).promote());
     int majority = next.voters().size() / 2 + 1;
     return replica.nowNanos >= registrationNanos
-        && registered >= (newcomerWaits ? majority : majority + 1);
+        && registered >= (promotionPending ? majority : majority + 1);
   }
 
-  private long heardAs(int node) {
+  private long liveIncarnationOf(int node) {
     if (node == replica.self) {
       return replica.identity.incarnation();
     }
     Progress progress = followers.find(node);
-    return progress == null || !isHeard(progress) ? 0 : progress.incarnation;
+    return progress == null || !isRecentlyActive(progress) ? 0 : progress.incarnation;
   }
 
-  private boolean isHeard(Progress progress) {
+  private boolean isRecentlyActive(Progress progress) {
     return replica.nowNanos - progress.lastContactNanos < replica.options.electionTimeoutMinNanos();
   }
 
@@ -169,7 +169,7 @@ final class MembershipReconciler {
         voters.remove(progress.node);
         TreeSet<Integer> learners = new TreeSet<>(membership.learners());
         learners.add(progress.node);
-        Membership next = parts(voters, learners, membership.with(member.promoting(0)));
+        Membership next = membershipOf(voters, learners, membership.with(member.promoting(0)));
         if (change.isReady(next)) {
           nextDemotionNanos = replica.nowNanos + DEMOTION_TIMEOUTS * electionTimeoutNanos();
           return next;
@@ -195,14 +195,14 @@ final class MembershipReconciler {
     for (int node : membership.learners()) {
       Member member = membership.member(node);
       boolean known = member.isRegistered() || replica.identity.incarnation() == 0;
-      if (member.promote() && known && isFit(node)) {
+      if (member.promote() && known && isPromotable(node)) {
         TreeSet<Integer> voters = new TreeSet<>(membership.voters());
         voters.add(node);
         voters.remove(member.replaces());
         TreeSet<Integer> learners = new TreeSet<>(membership.learners());
         learners.remove(node);
         learners.remove(member.replaces());
-        Membership next = parts(voters, learners, membership.with(member.settled()));
+        Membership next = membershipOf(voters, learners, membership.with(member.settled()));
         if (change.isReady(next)) {
           return next;
         }
@@ -215,17 +215,17 @@ final class MembershipReconciler {
    * Whether a learner could be promoted now. State PROBE does not exclude it: in a group without
    * writes, no append is sent that would end that state.
    */
-  boolean isFit(int node) {
+  boolean isPromotable(int node) {
     Progress progress = followers.find(node);
     return progress != null
         && progress.state != Progress.State.SNAPSHOT
         && progress.matchIndex >= replica.memberships.effectiveIndex()
         && progress.catchUp.isDone()
-        && isHeard(progress);
+        && isRecentlyActive(progress);
   }
 
-  private static Membership parts(
-      TreeSet<Integer> voters, TreeSet<Integer> learners, Membership knowledge) {
-    return new Membership(voters, new TreeSet<>(), learners, new TreeSet<>(), knowledge.members());
+  private static Membership membershipOf(
+      TreeSet<Integer> voters, TreeSet<Integer> learners, Membership source) {
+    return new Membership(voters, new TreeSet<>(), learners, new TreeSet<>(), source.members());
   }
 }

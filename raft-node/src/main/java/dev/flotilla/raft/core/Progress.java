@@ -2,7 +2,7 @@ package dev.flotilla.raft.core;
 
 import java.util.Locale;
 
-/** What a leader knows of one follower or learner in its term. */
+/** A leader's replication state for one follower or learner, valid for one term. */
 final class Progress {
   enum State {
     /** It is unknown where the logs agree: only one append at a time is in flight. */
@@ -13,7 +13,7 @@ final class Progress {
     SNAPSHOT
   }
 
-  /** Before every time of the clock, and far enough from overflow. */
+  /** Earlier than any clock value, and safe from overflow. */
   static final long NEVER = Long.MIN_VALUE / 2;
 
   final int node;
@@ -33,7 +33,7 @@ final class Progress {
   /** The next entry to send. Always above {@code matchIndex}. */
   long nextIndex;
 
-  /** Where this follower says that its log differs from ours, see {@link LogComparison}; else 0. */
+  /** The index at which the follower reported a mismatch, see {@link LogComparison}; else 0. */
   long differsAt;
 
   /** PROBE: an append is unanswered. Cleared by its answer, or by the answer to a later round. */
@@ -89,7 +89,7 @@ final class Progress {
   }
 
   /** The member itself is alive, so messages of another replica were merely delayed. */
-  void heardItself() {
+  void clearUnknownReplica() {
     unknownIncarnation = 0;
   }
 

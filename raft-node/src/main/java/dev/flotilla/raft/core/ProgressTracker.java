@@ -65,8 +65,7 @@ final class ProgressTracker {
   }
 
   /**
-   * An unregistered member sent a message. If it comes from another replica than before, the
-   * progress of the earlier one says nothing about it and starts anew.
+   * Handles a message from an unregistered member. Resets its progress if the incarnation changed.
    */
   void heardUnregistered(int node, long incarnation) {
     Progress known = find(node);

@@ -43,9 +43,7 @@ final class Quiescence {
     untilNanos = Progress.NEVER;
   }
 
-  /**
-   * Called after every input: begins a follower's pause, and ends any pause for which work came.
-   */
+  /** Called after every input. Starts a follower's pause, or ends a pause when work arrives. */
   void after(Input input) {
     if (replica.isLeader()) {
       if (isWork(input)) {
@@ -73,10 +71,10 @@ final class Quiescence {
   }
 
   /**
-   * The leader's regular heartbeat is due. In an idle group this method announces a pause with it,
-   * or begins the pause. Returns false when the group needs an ordinary heartbeat.
+   * Called when a heartbeat is due. In an idle group, announces or starts a pause instead. Returns
+   * false if an ordinary heartbeat is needed.
    *
-   * @param settled neither members nor leader are about to change
+   * @param settled no membership change or leadership transfer is in progress
    */
   boolean replacesHeartbeat(boolean settled) {
     boolean idle = replica.options.quiesce() && !active && settled && allAreUpToDate();
@@ -113,8 +111,8 @@ final class Quiescence {
   }
 
   /**
-   * When the first follower counts as missing. That is before an election timeout, after which the
-   * leader would take its own wait for a pause of its process (H28).
+   * When the longest-silent follower counts as missing. Earlier than an election timeout, or the
+   * leader would mistake its own idle time for a process pause (H28).
    */
   private long silentNanos() {
     long oldest = replica.nowNanos;

@@ -47,11 +47,11 @@ final class Quorum {
   }
 
   /** Whether all voters agree, as the first election of a group requires. */
-  boolean everybody(IntPredicate yes) {
+  boolean allMatch(IntPredicate yes) {
     return count(incoming, yes) == incoming.length && count(outgoing, yes) == outgoing.length;
   }
 
-  boolean anybody(IntPredicate no) {
+  boolean anyMatch(IntPredicate no) {
     return count(incoming, no) > 0 || count(outgoing, no) > 0;
   }
 

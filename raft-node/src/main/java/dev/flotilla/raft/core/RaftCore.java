@@ -23,8 +23,8 @@ import java.util.random.RandomGenerator;
 public final class RaftCore {
 
   /**
-   * The largest step by which a message raises the term. No group holds so many elections, and
-   * without a limit one false message could use up all terms there are.
+   * The most that one message can raise the term. Far above any real election count; keeps a forged
+   * message from exhausting the term range.
    */
   static final long MAX_TERM_STEP = 1 << 20;
 
@@ -133,7 +133,7 @@ public final class RaftCore {
     replica.out.open(effects);
     replica.nowNanos = nowNanos;
     deadlineKnown = false;
-    noticePause();
+    detectPause();
     handle(input);
     quiescence.after(input);
     replica.out.persistHardState();
@@ -147,7 +147,7 @@ public final class RaftCore {
   }
 
   /** Detects a pause of the leader (H28); see {@link HeartbeatRounds}. */
-  private void noticePause() {
+  private void detectPause() {
     if (replica.isLeader()
         && !followers.all().isEmpty()
         && replica.nowNanos - lastStepNanos > replica.options.electionTimeoutMinNanos()) {
@@ -252,7 +252,7 @@ public final class RaftCore {
     if (received.term() > replica.term()) {
       roles.toFollower(Math.min(received.term(), replica.term() + MAX_TERM_STEP), 0);
     }
-    // Below the snapshot's own term after such a step, this replica waits for the next attempt.
+    // If the capped term is still below the snapshot's term, wait for the next attempt.
     if (!replica.isLeader() && received.base().term() <= replica.term()) {
       follower.onSnapshot(received.from(), received.base());
     }
@@ -288,9 +288,9 @@ public final class RaftCore {
     if (message.to() != replica.self || message.from() == replica.self) {
       return; // not for this replica: a node's address is wrong
     }
-    // Requests are accepted from members and others alike (thesis 4.1): term and log decide, and a
-    // member that was away may need a leader that it has never heard of. But others are heard only
-    // while no leader is. Answers count only from a member's registered replica.
+    // Requests from non-members are accepted (thesis 4.1), because a replica that was offline may
+    // not know the current leader, but only while there is no live leader. Replies count only from
+    // a member's registered replica.
     boolean member = staleReplicas.admits(message.from(), incarnation);
     boolean known = knows(message.from(), incarnation);
     if (message.term() - replica.term() > MAX_TERM_STEP && !(message instanceof PreVoteRequest)) {
@@ -303,7 +303,7 @@ public final class RaftCore {
       case VoteRequest request -> {
         if (request.term() > replica.term()) {
           if (election.ignores(request)
-              || (replica.isOutsider(request.from()) && election.isLoyal())) {
+              || (replica.isOutsider(request.from()) && election.hasLiveLeader())) {
             return;
           }
           roles.toFollower(request.term(), 0);
@@ -353,8 +353,8 @@ public final class RaftCore {
   }
 
   /**
-   * The sender's term is implausibly far ahead. From a member, the term is approached in steps: the
-   * group may have been led there by false messages, and this replica must find back to it.
+   * Handles an implausibly high term. If the sender is a member, raises our term by one step:
+   * forged messages may have raised the group's term, and this replica must be able to catch up.
    */
   private void approachTerm(Message message, boolean known) {
     boolean ignored = message instanceof VoteRequest request && election.ignores(request);
@@ -371,7 +371,7 @@ public final class RaftCore {
       follower.answerStaleLeader(message);
       return false;
     }
-    if (!known && replica.leader != message.from() && election.isLoyal()) {
+    if (!known && replica.leader != message.from() && election.hasLiveLeader()) {
       return false;
     }
     if (message.term() > replica.term()) {
@@ -402,7 +402,7 @@ public final class RaftCore {
     }
     replication.onAppendEntriesReply(progress, reply);
     commit();
-    goOnWith(progress);
+    continueReplication(progress);
   }
 
   private void heartbeatReply(HeartbeatReply reply) {
@@ -413,10 +413,10 @@ public final class RaftCore {
     rounds.answered(progress, reply.round());
     replication.onRoundAnswered(progress, reply.round());
     reads.serveConfirmed();
-    goOnWith(progress);
+    continueReplication(progress);
   }
 
-  private void goOnWith(Progress progress) {
+  private void continueReplication(Progress progress) {
     if (replica.isLeader()) {
       replication.sendTo(progress);
       transfer.onMatched(progress);
@@ -462,7 +462,7 @@ public final class RaftCore {
     public void toPreCandidate() {
       election.campaignEnded();
       replica.role = Role.PRE_CANDIDATE;
-      replica.leader = 0; // or it would refuse others because of it (H15)
+      replica.leader = 0; // otherwise it would refuse other pre-votes (H15)
     }
 
     @Override
@@ -528,7 +528,7 @@ public final class RaftCore {
       throw new IllegalStateException(
           "entries up to "
               + to
-              + " asked for, announced are "
+              + " requested, but the announced index is "
               + replica.commitment.announcedIndex());
     }
     return replica.log.slice(from, to, maxBytes);
@@ -567,7 +567,7 @@ public final class RaftCore {
     long membershipIndex = Math.max(replica.memberships.effectiveIndex(), log.base().index());
     List<CoreStatus.PeerStatus> peers =
         followers.all().stream()
-            .map(each -> each.status(nowNanos, reconciler.isFit(each.node)))
+            .map(each -> each.status(nowNanos, reconciler.isPromotable(each.node)))
             .toList();
     return new CoreStatus(
         replica.role,

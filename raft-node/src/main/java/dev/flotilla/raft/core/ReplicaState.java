@@ -18,16 +18,16 @@ final class ReplicaState {
   Role role = Role.FOLLOWER;
 
   /**
-   * The leader of the current term; 0 when unknown or given up. Changed by {@link RoleChange} only.
-   * At most one node per term is ever named here.
+   * The leader of the current term; 0 when unknown or timed out. Changed by {@link RoleChange}
+   * only. At most one node per term is ever named here.
    */
   int leader;
 
   /**
    * The highest index at which a peer reported a committed membership without this node; 0 for
-   * none. See {@link #isToldRemoved}.
+   * none. See {@link #isRemovalReported}.
    */
-  private long toldRemovedAt;
+  private long reportedRemovalIndex;
 
   /** Monotonic time of the current step. */
   long nowNanos;
@@ -78,7 +78,7 @@ final class ReplicaState {
    * <p>n4 needs the vote of n3, which has the longer log and refuses. So n3 must lead once more,
    * although it is being removed and no longer knows that {3,4} was committed.
    *
-   * <p>The voter must also be this very replica (H50): the latest membership that contains the node
+   * <p>The voter must also be this incarnation (H50): the latest membership that contains the node
    * has registered it, or no member is registered yet. In a membership not known to be committed,
    * the outgoing half does not count: the node may be there because of its earlier replica, see
    * {@link MembershipReconciler}. If it is not, the membership before has the node among its
@@ -87,7 +87,7 @@ final class ReplicaState {
    * <p>A replica that was notified of its removal may not campaign either.
    */
   boolean mayCampaign() {
-    return !isToldRemoved() && memberships.mayCampaign(self, identity, commitment.index());
+    return !isRemovalReported() && memberships.mayCampaign(self, identity, commitment.index());
   }
 
   /**
@@ -108,8 +108,8 @@ final class ReplicaState {
   }
 
   /** A peer reports that the membership committed at {@code index} excludes this node. */
-  void tellRemoved(long index) {
-    toldRemovedAt = Math.max(toldRemovedAt, index);
+  void onRemovalReported(long index) {
+    reportedRemovalIndex = Math.max(reportedRemovalIndex, index);
   }
 
   /**
@@ -120,8 +120,8 @@ final class ReplicaState {
    * entry, so that it could not win; or it holds everything committed up to the removal, and so
    * does a quorum without it. It still votes: the candidate decides whether the vote counts.
    */
-  boolean isToldRemoved() {
-    return toldRemovedAt != 0 && toldRemovedAt >= memberships.effectiveIndex();
+  boolean isRemovalReported() {
+    return reportedRemovalIndex != 0 && reportedRemovalIndex >= memberships.effectiveIndex();
   }
 
   /**
@@ -131,7 +131,7 @@ final class ReplicaState {
    * and is not registered yet (H50), or if it knows no membership.
    */
   boolean mayVote() {
-    Membership membership = memberships.lastHolding(self, commitment.index());
+    Membership membership = memberships.lastContaining(self, commitment.index());
     if (membership == null) {
       return !memberships.effective().isEmpty() && !identity.replacement();
     }
@@ -141,12 +141,12 @@ final class ReplicaState {
 
   /** Whether the membership known to be committed, or a later one, contains the node. */
   boolean isMember(int node) {
-    return memberships.lastHolding(node, commitment.index()) != null;
+    return memberships.lastContaining(node, commitment.index()) != null;
   }
 
   /**
-   * Whether the node is no member, as far as the log tells: it may have joined since, or be no part
-   * of the group. A replica without a membership cannot tell.
+   * Whether the node is not a member according to our log; it may have joined since. False if this
+   * replica has no membership yet.
    */
   boolean isOutsider(int node) {
     return !memberships.effective().isEmpty() && !isMember(node);
@@ -154,7 +154,7 @@ final class ReplicaState {
 
   /** Whether the log names this replica of the node as a member. */
   boolean knows(int node, long incarnation) {
-    return isMember(node) && speaksFor(node, incarnation);
+    return isMember(node) && acceptsIncarnation(node, incarnation);
   }
 
   /**
@@ -173,8 +173,8 @@ final class ReplicaState {
    * acknowledgements count, its vote does not. So every quorum that elects a leader shares a
    * registered replica with every quorum that commits.
    */
-  boolean speaksFor(int node, long incarnation) {
-    Membership membership = memberships.lastHolding(node, commitment.index());
+  boolean acceptsIncarnation(int node, long incarnation) {
+    Membership membership = memberships.lastContaining(node, commitment.index());
     long registered = membership == null ? 0 : membership.incarnationOf(node);
     return registered == 0 || registered == incarnation;
   }
@@ -184,15 +184,15 @@ final class ReplicaState {
     if (effective.isEmpty()) {
       return MembershipStatus.JOINING;
     }
-    Membership membership = memberships.lastHolding(self, commitment.index());
+    Membership membership = memberships.lastContaining(self, commitment.index());
     boolean gone = !effective.contains(self) && memberships.effectiveIndex() <= commitment.index();
-    if (membership == null || gone || isToldRemoved()) {
+    if (membership == null || gone || isRemovalReported()) {
       return MembershipStatus.REMOVED;
     }
     long registered = membership.incarnationOf(self);
-    boolean meant =
+    boolean sameReplica =
         registered == 0 ? !identity.replacement() : registered == identity.incarnation();
-    return meant ? MembershipStatus.MEMBER : MembershipStatus.REPLACED;
+    return sameReplica ? MembershipStatus.MEMBER : MembershipStatus.REPLACED;
   }
 
   /**

@@ -127,7 +127,7 @@ final class Replication {
 
   private void onSuccess(Progress progress, long matchIndex) {
     if (matchIndex > replica.log.lastIndex()) {
-      // It stored entries of this term that this leader never made. The next append refutes them.
+      // The follower has entries this leader never created. The next append detects the mismatch.
       if (progress.differsAt == 0) {
         progress.differsAt = matchIndex;
         replica.out.emit(new Effect.LogDiffers(progress.node, matchIndex));
@@ -167,7 +167,7 @@ final class Replication {
     progress.toProbe(Math.min(refused, agree + 1));
   }
 
-  /** A round was answered: what was sent before it and is still unanswered was lost. */
+  /** A round was acknowledged, so earlier appends that are still unacknowledged were lost. */
   void onRoundAnswered(Progress progress, long round) {
     switch (progress.state) {
       case PROBE -> {

@@ -7,10 +7,10 @@ final class StaleReplicaFilter {
   private final ReplicaState replica;
   private final ProgressTracker followers;
 
-  private record Told(long incarnation, long atNanos) {}
+  private record Report(long incarnation, long atNanos) {}
 
   /** The last replica reported per node. */
-  private final TreeMap<Integer, Told> told = new TreeMap<>();
+  private final TreeMap<Integer, Report> reported = new TreeMap<>();
 
   /** Messages of other replicas since start. */
   private long ignored;
@@ -23,16 +23,16 @@ final class StaleReplicaFilter {
   /** Whether the sender is accepted as the member that it claims to be. */
   boolean admits(int node, long incarnation) {
     Progress progress = followers.find(node);
-    if (!replica.speaksFor(node, incarnation)) {
+    if (!replica.acceptsIncarnation(node, incarnation)) {
       if (progress != null) {
         progress.heardUnknownReplica(incarnation, replica.nowNanos);
       }
       ignored++;
-      tell(node, incarnation);
+      report(node, incarnation);
       return false;
     }
     if (progress != null) {
-      progress.heardItself();
+      progress.clearUnknownReplica();
       if (replica.memberships.effective().incarnationOf(node) == 0) {
         followers.heardUnregistered(node, incarnation);
       }
@@ -45,16 +45,16 @@ final class StaleReplicaFilter {
   }
 
   /** Reports a replica once; if two alternate, one per election timeout. */
-  private void tell(int node, long incarnation) {
-    Told before = told.get(node);
+  private void report(int node, long incarnation) {
+    Report before = reported.get(node);
     boolean due =
         before == null
             || (before.incarnation() != incarnation
                 && replica.nowNanos - before.atNanos()
                     >= replica.options.electionTimeoutMaxNanos());
     if (due) {
-      told.put(node, new Told(incarnation, replica.nowNanos));
-      Membership membership = replica.memberships.lastHolding(node, replica.commitment.index());
+      reported.put(node, new Report(incarnation, replica.nowNanos));
+      Membership membership = replica.memberships.lastContaining(node, replica.commitment.index());
       long registered = membership == null ? 0 : membership.incarnationOf(node);
       replica.out.emit(new Effect.UnknownPeerHeard(node, registered, incarnation));
     }

@@ -37,10 +37,10 @@ final class VoteTally {
 
   Outcome outcome() {
     if (all) {
-      if (quorum.everybody(granted::contains)) {
+      if (quorum.allMatch(granted::contains)) {
         return Outcome.WON;
       }
-      return quorum.anybody(refused::contains) ? Outcome.LOST : Outcome.PENDING;
+      return quorum.anyMatch(refused::contains) ? Outcome.LOST : Outcome.PENDING;
     }
     if (quorum.holds(granted::contains)) {
       return Outcome.WON;

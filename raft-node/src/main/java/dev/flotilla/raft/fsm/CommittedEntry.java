@@ -9,7 +9,7 @@ import java.util.List;
  * @param stampMillis the leader's wall clock; it may go back between entries, the state machine's
  *     clock may not
  * @param fromClients whether clients sent the commands. Otherwise the entry has the state machine's
- *     own command, see {@link Wake}, which may do what clients may not
+ *     own command, see {@link Wake}, which may be privileged
  * @param commands in order
  */
 public record CommittedEntry(

@@ -4,8 +4,8 @@ package dev.flotilla.raft.fsm;
  * A state that fits in memory and is saved as a whole. Replicas that apply the same commands must
  * have the same state: no clock, no randomness, no iteration order of a hash table.
  *
- * <p>All calls for one replica come from one thread. An invalid command or query gets a result that
- * says so; an exception stops the replica.
+ * <p>All calls for one replica come from one thread. An invalid command or query gets an error
+ * result; an exception stops the replica.
  */
 public interface SimpleStateMachine {
 

@@ -7,7 +7,7 @@ import java.util.Optional;
  * A deterministic function of the log: replicas that applied the same entries have the same {@link
  * #stateHash()}, whatever their clocks, storage engines and restarts.
  *
- * <p>An invalid command gets a result that says so, never an exception. Exceptions mean:
+ * <p>An invalid command gets an error result, never an exception. Exceptions mean:
  *
  * <ul>
  *   <li>{@link NoRoomException}: the disk is full. The call is repeated later.
@@ -31,10 +31,10 @@ public interface StateMachine extends AutoCloseable {
   List<List<byte[]>> apply(List<CommittedEntry> entries);
 
   /**
-   * Answers a query from the current state. A malformed query gets an answer that says so.
+   * Answers a query from the current state. A malformed query gets an error result.
    *
    * @param groupMillis the group's time for this query, milliseconds since 1970. The later of this
-   *     and {@link #clockMillis} counts: that clock stands still while nothing is written
+   *     and {@link #clockMillis} is used, because that clock advances only with writes
    */
   byte[] query(byte[] query, long groupMillis);
 
@@ -74,8 +74,8 @@ public interface StateMachine extends AutoCloseable {
   long stateHash();
 
   /**
-   * Why this state serves no client although its group works, in a few words; empty when it does.
-   * May be called from any thread.
+   * A short reason why the state machine cannot serve clients; empty if it can. May be called from
+   * any thread.
    */
   default Optional<String> outOfService() {
     return Optional.empty();
@@ -87,7 +87,7 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /**
-   * @param keys or whatever the state consists of
+   * @param keys number of keys or other items
    * @param bytes of keys and values, without history and overhead
    */
   record Size(long keys, long bytes) {}
@@ -100,7 +100,7 @@ public interface StateMachine extends AutoCloseable {
     return false;
   }
 
-  /** The entry this state machine waits for, if any. */
+  /** The next command that this state machine wants the leader to propose, if any. */
   Optional<Wake> wake();
 
   @Override

@@ -1,8 +1,8 @@
 package dev.flotilla.raft.fsm;
 
 /**
- * An entry that the state machine needs although no client proposes one. Only this way does a
- * command reach the log that clients may not send.
+ * A command that the state machine schedules itself, such as an expiry tick. This is the only way
+ * for a privileged command to enter the log.
  *
  * @param atMillis propose it once the leader's stamps have reached this time; 0 = as soon as there
  *     is a leader

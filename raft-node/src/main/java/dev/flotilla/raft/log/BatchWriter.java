@@ -197,10 +197,7 @@ final class BatchWriter {
     writeBatch();
   }
 
-  /**
-   * The buffer, if it holds the location because that is not written to the segment yet; see {@link
-   * #bufferOffset}.
-   */
+  /** The write buffer if the location is still buffered, else null; see {@link #bufferOffset}. */
   @Nullable ByteBuffer bufferHolding(long location) {
     return LogPointer.sequence(location) == segment.sequence
             && LogPointer.offset(location) >= segment.end()

@@ -61,7 +61,7 @@ final class EntryReader {
       Segment segment = segments.get(LogPointer.sequence(location));
       if (segment == null) {
         throw new IllegalStateException(
-            "group " + group.group + ": entry " + index + " stands in a deleted segment");
+            "group " + group.group + ": entry " + index + " is in a deleted segment");
       }
       if (bytes > WINDOW_BYTES) {
         ByteBuffer large = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);

@@ -70,7 +70,7 @@ public final class GroupLog implements LogReader {
     for (int i = 1; i < entries.size(); i++) {
       if (entries.get(i).index() != first + i) {
         throw new IllegalArgumentException(
-            "group %s: entry %s stands where %s belongs"
+            "group %s: found entry %s, expected %s"
                 .formatted(state.group, entries.get(i).index(), first + i));
       }
     }

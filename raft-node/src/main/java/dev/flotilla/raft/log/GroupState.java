@@ -4,8 +4,8 @@ import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.SnapshotMeta;
 
 /**
- * What the log knows of one group. Writing and replaying a record use the same methods, so that a
- * restart leads to the same state.
+ * The log's in-memory state for one group. Writing and replaying a record use the same methods, so
+ * that a restart leads to the same state.
  *
  * <p>Invariant: {@code entries} holds exactly the indexes after {@code base.index()} without a gap.
  */

@@ -2,7 +2,7 @@ package dev.flotilla.raft.log;
 
 import java.io.IOException;
 
-/** The log is damaged, not merely torn: the replica may have lost what it promised. */
+/** The log is corrupt, not merely torn: acknowledged entries or votes may be lost. */
 public final class LogDamagedException extends IOException {
   private static final long serialVersionUID = 1L;
 

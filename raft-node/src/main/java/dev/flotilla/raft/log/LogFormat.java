@@ -38,7 +38,7 @@ final class LogFormat {
 
   static final int RECORD_HEADER_BYTES = 40;
 
-  /** A larger length is taken for damage. */
+  /** A larger length is treated as corruption. */
   static final int MAX_PAYLOAD_BYTES = 256 << 20;
 
   static final String SEGMENT_SUFFIX = ".wal";

@@ -34,8 +34,8 @@ final class LogRecovery {
   private int previousCrc;
 
   /**
-   * The last sync: its records without checkpoints, and of its first batch the number, the position
-   * and the checksum of the batch before.
+   * The records of the last sync, without checkpoints. The following fields describe its first
+   * batch: number, file position and previous checksum.
    */
   private final List<HeldRecord> held = new ArrayList<>();
 
@@ -76,7 +76,7 @@ final class LogRecovery {
     return held;
   }
 
-  /** Number of the batch that will hold these records: that of the first batch that held them. */
+  /** Number of the batch that rewrites the held records; reuses their first batch's number. */
   long nextBatch() {
     return heldNumber;
   }

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what a damaged log still holds. Changes nothing before {@link #replaceLog}.
+ * Salvages the intact part of a damaged log. Changes nothing before {@link #replaceLog}.
  *
  * <p>A run is a series of batches without a gap that begins with a segment's checkpoint. Damage
  * ends a run; the next one begins with a later segment. The end of a run is a state that the log
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>If all its live entries are in a run that reaches the log's end, the group has lost
  *       nothing: everything else is in the checkpoint at the run's beginning.
  *   <li>Otherwise it may have lost something. The newest run that has its entries without a hole is
- *       kept. The owner must give up its identity before the log is replaced.
+ *       kept. The replica must take a new incarnation before the log is replaced.
  * </ul>
  */
 public final class LogRepair implements AutoCloseable {
@@ -41,14 +41,14 @@ public final class LogRepair implements AutoCloseable {
   private final NavigableMap<Long, Segment> segments = new TreeMap<>();
 
   /** Positions in {@code scanners} of the segments with a valid header. */
-  private final SortedSet<Integer> sound = new TreeSet<>();
+  private final SortedSet<Integer> validHeaders = new TreeSet<>();
 
   private final List<Replay> runs = new ArrayList<>();
   private boolean endReached;
 
   private final SortedMap<Integer, GroupState> whole = new TreeMap<>();
 
-  /** Groups that may have lost something, with what is left of them. */
+  /** Groups that may have lost records, with their remaining state. */
   private final SortedMap<Integer, GroupState> cut = new TreeMap<>();
 
   private LogRepair(Disk disk, String directory, LogIdentity identity) {
@@ -81,7 +81,7 @@ public final class LogRepair implements AutoCloseable {
     return Collections.unmodifiableSortedSet(new TreeSet<>(whole.keySet()));
   }
 
-  /** Groups that may have lost something. The log may have lost every trace of others. */
+  /** Groups that may have lost records. Groups missing from the log entirely are not listed. */
   public SortedSet<Integer> cut() {
     return Collections.unmodifiableSortedSet(new TreeSet<>(cut.keySet()));
   }
@@ -169,7 +169,7 @@ public final class LogRepair implements AutoCloseable {
       scanners.add(new SegmentScanner(segment));
       try {
         SegmentHeader.check(file, path, identity, sequence);
-        sound.add(scanners.size() - 1);
+        validHeaders.add(scanners.size() - 1);
       } catch (LogDamagedException e) {
         // The next run begins after this segment.
       }
@@ -179,7 +179,7 @@ public final class LogRepair implements AutoCloseable {
   private void findRuns() throws IOException {
     int at = 0;
     while (at < scanners.size()) {
-      Batch first = sound.contains(at) ? firstBatch(at) : null;
+      Batch first = validHeaders.contains(at) ? firstBatch(at) : null;
       at = first == null ? at + 1 : run(at, first);
     }
   }
@@ -198,7 +198,7 @@ public final class LogRepair implements AutoCloseable {
     while (true) {
       int next = at + 1;
       Batch firstOfNext = null;
-      while (next < scanners.size() && sound.contains(next)) {
+      while (next < scanners.size() && validHeaders.contains(next)) {
         firstOfNext = firstBatch(next);
         if (firstOfNext != null) {
           break;
@@ -225,7 +225,7 @@ public final class LogRepair implements AutoCloseable {
       } else if (next < scanners.size()) {
         return next;
       } else {
-        endReached = isTornTail(at, position, nextBatch) && isWhole(replay);
+        endReached = isTornTail(at, position, nextBatch) && hasCompleteCheckpoint(replay);
         return next;
       }
     }
@@ -254,7 +254,7 @@ public final class LogRepair implements AutoCloseable {
   }
 
   /** Whether the last checkpoint is complete: only then are all groups known. */
-  private static boolean isWhole(Replay replay) {
+  private static boolean hasCompleteCheckpoint(Replay replay) {
     try {
       replay.finishCheckpoint();
       return true;
@@ -274,9 +274,9 @@ public final class LogRepair implements AutoCloseable {
               keepNewestComplete(group);
             }
           });
-      boolean unexplained = runs.size() == 1 && cut.isEmpty() && sound.size() == scanners.size();
-      if (unexplained && sound.contains(0)) {
-        // Nothing found explains why the log was refused, so no group counts as whole.
+      boolean unexplained = runs.size() == 1 && cut.isEmpty() && validHeaders.size() == scanners.size();
+      if (unexplained && validHeaders.contains(0)) {
+        // The damage cannot be located, so no group counts as intact.
         cut.putAll(whole);
         whole.clear();
       }

@@ -34,7 +34,7 @@ record Record(
     return record.bytes.getInt(0) == checksum ? record : null;
   }
 
-  /** The same without the checksum: what the bytes claim to be. */
+  /** Like {@link #parse}, but does not verify the checksum. */
   static @Nullable Record parseUnchecked(ByteBuffer from, int at, int limit) {
     if (limit - at < LogFormat.RECORD_HEADER_BYTES) {
       return null;

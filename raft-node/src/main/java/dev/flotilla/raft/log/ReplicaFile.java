@@ -83,7 +83,7 @@ public final class ReplicaFile implements AutoCloseable {
       }
       present++;
       ByteBuffer bytes = DiskFiles.read(disk, path, BYTES).order(ByteOrder.LITTLE_ENDIAN);
-      String problem = objection(bytes, owner, group);
+      String problem = validationError(bytes, owner, group);
       if (!problem.isEmpty()) {
         problems += (problems.isEmpty() ? "" : "; ") + path + " " + problem;
         continue;
@@ -104,7 +104,7 @@ public final class ReplicaFile implements AutoCloseable {
     }
     if (!problems.isEmpty()) {
       LOG.warn(
-          "node {} group {} term {}: {}; written anew from the other copy",
+          "node {} group {} term {}: {}; restored from the other copy",
           owner.node(),
           group,
           newest.record.hardState().term(),
@@ -187,7 +187,7 @@ public final class ReplicaFile implements AutoCloseable {
     }
   }
 
-  /** The replica has lost something: it must rejoin its group with a new incarnation. */
+  /** Stores a new incarnation after data loss. The replica must then rejoin its group. */
   public void renew(long incarnation, HardState hardState) throws IOException {
     if (incarnation == record.incarnation()) {
       throw new IllegalArgumentException("the new incarnation is the old one");
@@ -222,24 +222,24 @@ public final class ReplicaFile implements AutoCloseable {
     DiskFiles.writeAtomically(disk, path, encode(sequence, record));
   }
 
-  private ByteBuffer encode(long sequenceOf, ReplicaRecord what) {
+  private ByteBuffer encode(long copySequence, ReplicaRecord content) {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
     bytes.putInt(0, MAGIC);
     bytes.putInt(8, VERSION);
     bytes.putInt(12, owner.node());
     bytes.putLong(16, owner.incarnation());
     bytes.putInt(24, group);
-    bytes.putInt(28, what.rejoining() ? REJOINING : 0);
-    bytes.putLong(32, sequenceOf);
-    bytes.putLong(40, what.incarnation());
-    bytes.putLong(48, what.hardState().term());
-    bytes.putInt(56, what.hardState().vote());
+    bytes.putInt(28, content.rejoining() ? REJOINING : 0);
+    bytes.putLong(32, copySequence);
+    bytes.putLong(40, content.incarnation());
+    bytes.putLong(48, content.hardState().term());
+    bytes.putInt(56, content.hardState().vote());
     bytes.putInt(4, checksum(bytes));
     return bytes;
   }
 
   /** Why these bytes are not this replica's record; empty when they are. */
-  private static String objection(ByteBuffer bytes, LogIdentity owner, int group) {
+  private static String validationError(ByteBuffer bytes, LogIdentity owner, int group) {
     if (bytes.remaining() < BYTES) {
       return "is cut short";
     }

@@ -3,12 +3,12 @@ package dev.flotilla.raft.log;
 import dev.flotilla.raft.core.HardState;
 
 /**
- * What one replica (a node's part in one group) must never forget, even if its log is lost.
+ * The persistent state of a replica that must survive the loss of its log.
  *
- * @param incarnation the replica's random identity, never 0. A replica that has lost something gets
- *     a new one, so that the group does not take it for its former self (H50)
- * @param rejoining the replica has a new incarnation because it lost something. It neither votes
- *     nor campaigns until a membership registers that incarnation
+ * @param incarnation the replica's random identity, never 0. Changes after data loss, so that the
+ *     group can detect the loss (H50)
+ * @param rejoining the incarnation is new after data loss. The replica neither votes nor campaigns
+ *     until a membership registers it
  */
 public record ReplicaRecord(long incarnation, boolean rejoining, HardState hardState) {
   public ReplicaRecord {

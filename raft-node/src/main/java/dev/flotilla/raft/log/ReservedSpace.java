@@ -52,7 +52,7 @@ final class ReservedSpace {
       background.submit(() -> {
         int releasesBefore = releases.get();
         try {
-          settled.set(isThere() || (disk.usableBytes() >= ROOM_FACTOR * bytes && make()));
+          settled.set(fileExists() || (disk.usableBytes() >= ROOM_FACTOR * bytes && createFile()));
         } catch (IOException e) {
           LOG.warn("no space reserved for the log: {}", e.toString());
           settled.set(false);
@@ -64,7 +64,7 @@ final class ReservedSpace {
     }
   }
 
-  private boolean isThere() throws IOException {
+  private boolean fileExists() throws IOException {
     if (!disk.exists(path)) {
       return false;
     }
@@ -73,7 +73,7 @@ final class ReservedSpace {
     }
   }
 
-  private boolean make() throws IOException {
+  private boolean createFile() throws IOException {
     disk.delete(path);
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
       Zeros.write(file, 0, bytes);
@@ -85,7 +85,7 @@ final class ReservedSpace {
     return true;
   }
 
-  /** Releases the space; false if the failure was no full disk or nothing was reserved. */
+  /** Releases the space; false if the failure was not a full disk or nothing was reserved. */
   boolean release(IOException full) throws IOException {
     if (!DiskFullException.isCauseOf(full) || !disk.exists(path)) {
       return false;

@@ -43,7 +43,7 @@ final class Segment {
   void append(ByteBuffer batch, int zeros) throws IOException {
     long after = end + batch.remaining();
     if (after > LogPointer.MAX_OFFSET) {
-      throw new IOException(path + " would grow past what a location can name");
+      throw new IOException(path + " would exceed the maximum segment offset");
     }
     file.write(end, batch);
     if (after > allocated) {

@@ -26,7 +26,7 @@ final class SegmentAllocator {
   private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
 
   /** Whether the last preparation failed and was logged. Used by background tasks only. */
-  private boolean struggling;
+  private boolean failureLogged;
 
   private @Nullable CompletableFuture<Optional<Segment>> preparing;
   private CompletableFuture<Boolean> lastRetired = CompletableFuture.completedFuture(true);
@@ -102,8 +102,8 @@ final class SegmentAllocator {
     }
   }
 
-  private void failed(String doing, IOException cause) {
-    failure.compareAndSet(null, new IOException(doing, cause));
+  private void failed(String message, IOException cause) {
+    failure.compareAndSet(null, new IOException(message, cause));
   }
 
   /**
@@ -162,14 +162,14 @@ final class SegmentAllocator {
     try {
       file = stage(path, sequence, allocated);
     } catch (IOException e) {
-      if (!struggling) {
+      if (!failureLogged) {
         LOG.warn("cannot prepare log segment {}, will try again: {}", path, e.toString());
       }
-      struggling = true;
+      failureLogged = true;
       return Optional.empty();
     }
     Segment segment = publish(path, file, sequence, allocated);
-    struggling = false;
+    failureLogged = false;
     return Optional.of(segment);
   }
 

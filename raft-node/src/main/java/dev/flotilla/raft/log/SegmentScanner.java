@@ -77,7 +77,7 @@ final class SegmentScanner {
     return false;
   }
 
-  /** What the first damaged record of an invalid batch claims to be, for the message. */
+  /** Describes the first damaged record of an invalid batch, for error messages. */
   String describeDamage(long position) throws IOException {
     int header = offsetInWindow(position, LogFormat.BATCH_HEADER_BYTES);
     if (header < 0 || window.getInt(header) != LogFormat.BATCH_MAGIC) {

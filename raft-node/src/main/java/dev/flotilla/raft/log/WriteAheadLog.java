@@ -17,19 +17,16 @@ import org.jspecify.annotations.Nullable;
 
 /** See the package description. Single-threaded, except for the counters. */
 public final class WriteAheadLog implements AutoCloseable {
-  /** Initial size of the first segment after a start, which should not wait for zeros. */
+  /** Initial size of the first segment. Small, so that startup does not wait for zero-filling. */
   private static final long FIRST_ALLOCATION_BYTES = 256 << 10;
 
   /**
-   * The log leaves a segment only after the sync that fills it. This share of a segment is
-   * preallocated for the end of that sync.
+   * A sync never spans segments, so it may overrun the segment size. The segment size divided by
+   * this is preallocated for the overrun.
    */
   private static final int SLACK_DIVISOR = 16;
 
-  /**
-   * After a failure to prepare a segment, the next attempt follows when this share of one was
-   * written.
-   */
+  /** A failed preallocation is retried after writing the segment size divided by this. */
   private static final int RETRY_DIVISOR = 8;
 
   private final WalOptions options;
@@ -138,7 +135,7 @@ public final class WriteAheadLog implements AutoCloseable {
    * Reserves disk space for the log. When a write finds the disk full, that space is released for
    * it; see {@link ReservedSpace}.
    */
-  public void keepRoom() {
+  public void reserveSpace() {
     reserved.want();
   }
 
@@ -235,8 +232,8 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Writes the proof that the last sync happened (H34), without syncing it. Only a log at rest
-   * needs this: under steady writes, each sync proves the one before.
+   * Writes the proof that the last sync happened (H34), without syncing it. Only an idle log needs
+   * this: under steady writes, each sync proves the one before.
    */
   public void seal() throws IOException {
     if (!isUnsealed()) {
@@ -334,7 +331,7 @@ public final class WriteAheadLog implements AutoCloseable {
     if (active.end() < options.segmentBytes()) {
       return;
     }
-    // At twice the segment size, the writer waits for a background that cannot keep up.
+    // At twice the segment size, block until the background thread has the next segment ready.
     Optional<Segment> next = allocator.take(active.end() >= 2 * options.segmentBytes());
     if (next.isPresent()) {
       segments.put(next.get().sequence, next.get());

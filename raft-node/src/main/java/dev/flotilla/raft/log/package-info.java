@@ -54,7 +54,7 @@
  *
  * <p>The first write or fsync that fails poisons the log: that call and all later ones throw, and
  * the process must end (H32). A full disk is such a failure only when it hits the active segment
- * and no reserved space is left ({@link dev.flotilla.raft.log.WriteAheadLog#keepRoom}). When it
+ * and no reserved space is left ({@link dev.flotilla.raft.log.WriteAheadLog#reserveSpace}). When it
  * hits the preparation of the next segment, the log stays in the current one and tries again later.
  *
  * <h2>Replicas</h2>

@@ -5,9 +5,8 @@ import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 
 /**
- * The file {@value #NAME} in a node's folder. It exists from when the node was told that its groups
- * are new until it has created their first replicas. A lost disk takes the mark with it, so the
- * mark can never begin a group twice.
+ * The marker file {@value #NAME} in a node's folder. It exists from the bootstrap request until the
+ * first replicas are created. It is lost with the disk, so it cannot bootstrap a group twice.
  */
 public final class BeginMark {
   private static final String NAME = "BEGIN";

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Accepts client requests on the transport's threads. It refuses at once what needs no loop:
+ * Accepts client requests on the transport's threads. Without involving the loop, it refuses
  * requests that are malformed, too large, for a group not hosted here, or beyond the queue's limit.
  */
 final class ClientIngress {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
-  /** A request occupies memory until its timeout, so no client may choose any. */
+  /** Caps client timeouts, because a request occupies memory until it times out. */
   static final long MAX_TIMEOUT_MILLIS = 600_000;
 
   private final NodeOptions.Limits limits;

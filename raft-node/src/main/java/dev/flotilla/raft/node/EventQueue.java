@@ -23,7 +23,7 @@ public final class EventQueue implements ApplyEvent.Listener {
 
   static final long PASS_REQUEST_BYTES = 4L << 20;
 
-  private static final int MAX_QUESTIONS = 256;
+  private static final int MAX_ADMIN_REQUESTS = 256;
 
   /** A peer's batch, decoded. */
   record PeerBatch(int from, PeerReport report, List<Addressed> messages, long bytes) {}
@@ -58,7 +58,7 @@ public final class EventQueue implements ApplyEvent.Listener {
   private final ArrayDeque<ClientCall> calls = new ArrayDeque<>();
   private long callBytes;
   private long peerBytes;
-  private int questions;
+  private int adminRequests;
   private boolean closed;
   private volatile Runnable wakeUp = () -> {};
 
@@ -130,13 +130,13 @@ public final class EventQueue implements ApplyEvent.Listener {
   }
 
   /** Returns false when too many operators' requests wait, or the node has stopped. */
-  boolean ask(LoopEvent question) {
+  boolean ask(LoopEvent request) {
     synchronized (this) {
-      if (closed || questions >= MAX_QUESTIONS) {
+      if (closed || adminRequests >= MAX_ADMIN_REQUESTS) {
         return false;
       }
-      questions++;
-      events.add(question);
+      adminRequests++;
+      events.add(request);
     }
     wakeUp.run();
     return true;
@@ -147,7 +147,7 @@ public final class EventQueue implements ApplyEvent.Listener {
     applies.clear();
     delivery.events.addAll(events);
     events.clear();
-    questions = 0;
+    adminRequests = 0;
     long bytes = 0;
     while (!peers.isEmpty() && (bytes == 0 || bytes + peers.peek().bytes() <= PASS_PEER_BYTES)) {
       PeerBatch batch = peers.remove();

@@ -138,14 +138,14 @@ public final class NodeLoop {
       }
       changes.advance();
       sendKeepAlives();
-      settle();
-      sealAtRest();
+      syncAndSend();
+      sealIfIdle();
       peerSet.refresh(replicas.values(), context.nowNanos);
       for (Replica replica : replicas.values()) {
         replica.submitCommitted();
         replica.compactIfDue();
       }
-      keepWalSmall();
+      enforceWalLimit();
     } catch (StorageFailure e) {
       stop(STORAGE_FAILURE, "this node's disk failed", e);
       return Long.MAX_VALUE;
@@ -194,13 +194,13 @@ public final class NodeLoop {
   private void handle(LoopEvent event) {
     switch (event) {
       case LoopEvent.PeerDisconnected disconnected -> peerDisconnected(disconnected.node());
-      case LoopEvent.StatusRequested asked -> status(asked);
-      case LoopEvent.LeaderRequested asked -> leaderRequests.add(asked);
-      case LoopEvent.TransferRequested asked ->
-          transfers.start(asked.request(), asked.answer(), replicas, context.nowNanos);
-      case LoopEvent.ChangeRequested asked ->
-          changes.start(asked.request(), asked.listener(), replicas);
-      case LoopEvent.DrainRequested asked -> startDrain(asked);
+      case LoopEvent.StatusRequested requested -> status(requested);
+      case LoopEvent.LeaderRequested requested -> leaderRequests.add(requested);
+      case LoopEvent.TransferRequested requested ->
+          transfers.start(requested.request(), requested.answer(), replicas, context.nowNanos);
+      case LoopEvent.ChangeRequested requested ->
+          changes.start(requested.request(), requested.listener(), replicas);
+      case LoopEvent.DrainRequested requested -> startDrain(requested);
     }
   }
 
@@ -264,7 +264,7 @@ public final class NodeLoop {
   }
 
   /** Writes to disk and sends. Messages that depend on a write leave only after its fsync. */
-  private void settle() {
+  private void syncAndSend() {
     for (int syncs = 0; wal.isDirty() && syncs < MAX_SYNCS_PER_PASS; syncs++) {
       context.peers.sendImmediate();
       sync();
@@ -284,14 +284,14 @@ public final class NodeLoop {
     try {
       wal.checkBackground();
     } catch (IOException e) {
-      throw new StorageFailure("keeping the log's segments", e);
+      throw new StorageFailure("creating or deleting log segments", e);
     }
   }
 
   private void sync() {
     long startedNanos = context.clock.nanoTime();
     for (Replica replica : replicas.values()) {
-      replica.keepHardState();
+      replica.persistHardState();
     }
     try {
       wal.sync();
@@ -307,7 +307,7 @@ public final class NodeLoop {
   /**
    * Adds a record that proves the last sync of an idle log, so that damage to it is detected (H34).
    */
-  private void sealAtRest() {
+  private void sealIfIdle() {
     if (wal.isUnsealed() && context.nowNanos - sealNanos >= 0) {
       try {
         wal.seal();
@@ -318,7 +318,7 @@ public final class NodeLoop {
   }
 
   /** Limits the size of the node's log, whatever the limits of each group (H53). */
-  private void keepWalSmall() {
+  private void enforceWalLimit() {
     if (context.nowNanos - walLimitNanos < 0) {
       return;
     }
@@ -333,13 +333,13 @@ public final class NodeLoop {
     }
   }
 
-  private void status(LoopEvent.StatusRequested asked) {
+  private void status(LoopEvent.StatusRequested requested) {
     NodeStatus.Builder status =
-        report.of(asked.groups() == null ? replicas.values() : hosted(asked.groups()));
-    if (asked.stateHash()) {
-      context.applier.submit(new ApplierWork.Status(status, asked.answer()));
+        report.of(requested.groups() == null ? replicas.values() : hosted(requested.groups()));
+    if (requested.stateHash()) {
+      context.applier.submit(new ApplierWork.Status(status, requested.answer()));
     } else {
-      asked.answer().complete(status.build());
+      requested.answer().complete(status.build());
     }
   }
 
@@ -347,23 +347,23 @@ public final class NodeLoop {
     return groups.stream().filter(replicas::containsKey).map(this::replica).toList();
   }
 
-  private boolean answerLeader(LoopEvent.LeaderRequested asked) {
-    Replica replica = replicas.get(asked.group());
+  private boolean answerLeader(LoopEvent.LeaderRequested requested) {
+    Replica replica = replicas.get(requested.group());
     if (replica == null) {
-      return asked
+      return requested
           .answer()
           .completeExceptionally(
-              new IllegalArgumentException("group " + asked.group() + " is not hosted here"));
+              new IllegalArgumentException("group " + requested.group() + " is not hosted here"));
     }
-    return asked.answer().isDone()
-        || (replica.leader() != 0 && asked.answer().complete(replica.leader()));
+    return requested.answer().isDone()
+        || (replica.leader() != 0 && requested.answer().complete(replica.leader()));
   }
 
-  private void startDrain(LoopEvent.DrainRequested asked) {
+  private void startDrain(LoopEvent.DrainRequested requested) {
     if (drain != null) {
-      drain.join(asked.done());
+      drain.join(requested.done());
     } else {
-      drain = new ShutdownDrain(context, replicas, asked.deadlineNanos(), asked.done());
+      drain = new ShutdownDrain(context, replicas, requested.deadlineNanos(), requested.done());
     }
   }
 
@@ -415,7 +415,7 @@ public final class NodeLoop {
       }
       delivery.clear();
     } while (!queue.isEmpty());
-    leaderRequests.forEach(asked -> refuse(asked, message));
+    leaderRequests.forEach(requested -> refuse(requested, message));
     leaderRequests.clear();
     transfers.close();
     changes.close();
@@ -428,18 +428,18 @@ public final class NodeLoop {
   private static void refuse(LoopEvent event, String message) {
     IllegalStateException stopped = new IllegalStateException(message);
     switch (event) {
-      case LoopEvent.ChangeRequested asked -> {
+      case LoopEvent.ChangeRequested requested -> {
         try {
-          asked.listener().progress(MembershipChanges.refusal(message));
+          requested.listener().progress(MembershipChanges.refusal(message));
         } catch (RuntimeException e) {
           // This listener may be why the pass failed. The node must still stop.
           log.warn("the listener of a membership change failed", e);
         }
       }
-      case LoopEvent.StatusRequested asked -> asked.answer().completeExceptionally(stopped);
-      case LoopEvent.LeaderRequested asked -> asked.answer().completeExceptionally(stopped);
-      case LoopEvent.TransferRequested asked -> asked.answer().completeExceptionally(stopped);
-      case LoopEvent.DrainRequested asked -> asked.done().completeExceptionally(stopped);
+      case LoopEvent.StatusRequested requested -> requested.answer().completeExceptionally(stopped);
+      case LoopEvent.LeaderRequested requested -> requested.answer().completeExceptionally(stopped);
+      case LoopEvent.TransferRequested requested -> requested.answer().completeExceptionally(stopped);
+      case LoopEvent.DrainRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.PeerDisconnected _ -> {}
     }
   }

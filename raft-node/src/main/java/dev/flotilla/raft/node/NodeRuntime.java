@@ -130,7 +130,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
 
   @Override
   public void audit(String caller, String command, String result) {
-    log.info("{}: {} told it to {}: {}", options.name(), caller, command, result);
+    log.info("{}: admin request from {}: {}: {}", options.name(), caller, command, result);
     events.add(
         NodeEvent.newBuilder()
             .setKind(EventKind.EVENT_KIND_ADMIN)
@@ -164,10 +164,10 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
 
   @Override
   public CompletableFuture<Boolean> begin() {
-    // On the loop's thread, which waits for one small file once in a cluster's life.
+    // Blocks the loop for one small file write, once in a cluster's lifetime.
     return status(false)
         .thenApply(status -> {
-          if (status.getReplicasList().stream().noneMatch(NodeRuntime::waitsForItsGroup)) {
+          if (status.getReplicasList().stream().noneMatch(NodeRuntime::awaitsBootstrap)) {
             return false;
           }
           try {
@@ -181,7 +181,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   }
 
   /** Whether the replica is empty and no member of its group has contacted it. */
-  private static boolean waitsForItsGroup(ReplicaStatus replica) {
+  private static boolean awaitsBootstrap(ReplicaStatus replica) {
     return replica.getMembersCount() == 0 && replica.getLastIndex() == 0 && replica.getTerm() == 0;
   }
 
@@ -199,7 +199,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   public void changeMembers(ChangeMembersRequest request, MemberChangeListener listener) {
     if (!queue.ask(new LoopEvent.ChangeRequested(request, listener))) {
       listener.progress(
-          MembershipChanges.refusal(options.name() + " has stopped, or is asked too much"));
+          MembershipChanges.refusal(options.name() + " has stopped or is overloaded"));
     }
   }
 
@@ -212,11 +212,11 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     return ask(done -> new LoopEvent.DrainRequested(deadlineNanos, done));
   }
 
-  private <T> CompletableFuture<T> ask(Function<CompletableFuture<T>, LoopEvent> question) {
+  private <T> CompletableFuture<T> ask(Function<CompletableFuture<T>, LoopEvent> newEvent) {
     CompletableFuture<T> answer = new CompletableFuture<>();
-    if (!queue.ask(question.apply(answer))) {
+    if (!queue.ask(newEvent.apply(answer))) {
       answer.completeExceptionally(
-          new IllegalStateException(options.name() + " has stopped, or is asked too much"));
+          new IllegalStateException(options.name() + " has stopped or is overloaded"));
     }
     return answer;
   }

@@ -77,9 +77,9 @@ public final class NodeRecovery {
   private NodeRuntime recover(List<ReplicaSpec> configured, BackgroundWork background)
       throws IOException {
     Disk disk = env.disk();
-    boolean begins = BeginMark.isSet(disk);
+    boolean bootstrap = BeginMark.isSet(disk);
     List<ReplicaSpec> specs =
-        begins ? configured.stream().map(ReplicaSpec::asNew).toList() : configured;
+        bootstrap ? configured.stream().map(ReplicaSpec::asNew).toList() : configured;
     NodeIdentityFile identity =
         NodeIdentityFile.openOrCreate(
             disk,
@@ -102,10 +102,10 @@ public final class NodeRecovery {
         found.add(recover(spec, logs, wal.group(spec.group()).orElseThrow()));
       }
       wal.sync();
-      if (begins) {
+      if (bootstrap) {
         BeginMark.clear(disk);
       }
-      wal.keepRoom();
+      wal.reserveSpace();
       List<ReplicaFolder> folders = List.copyOf(logs.folders().values());
       return new NodeRuntime(
           options, env, incarnation, wal, folders, found, metrics, events, fatal);

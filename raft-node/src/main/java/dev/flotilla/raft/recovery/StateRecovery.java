@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A crash leaves one kind of gap: the log was reset to a snapshot that the state machine has not
  * installed. The snapshot is then installed again. Other gaps are closed from the log or from an
- * intact snapshot. If neither is possible, data is lost and the replica gives up its identity: its
- * log restarts at the state's position with an empty membership, and the leader sends the rest.
+ * intact snapshot. If neither is possible, data is lost and the replica takes a new incarnation:
+ * its log restarts at the state's position with an empty membership, and the leader sends the rest.
  */
 final class StateRecovery {
   private static final Logger log = LoggerFactory.getLogger(StateRecovery.class);
@@ -122,19 +122,19 @@ final class StateRecovery {
       return;
     }
     String gap =
-        "its state stands at %s of term %s and its log holds %s..%s"
+        "its state is at %s of term %s and its log holds %s..%s"
             .formatted(
                 applied.index(), applied.term(), stored.base().index() + 1, stored.lastIndex());
-    if (!folder.isRejoiningAnew()) {
+    if (!folder.hasFreshRejoinIdentity()) {
       if (alone) {
         throw new LogDamagedException(
             folder.name() + ": " + gap + ", and no other node has what is missing");
       }
-      folder.giveUpIdentity(gap, applied.term());
+      folder.resetIdentity(gap, applied.term());
     } else if (folder.hardState().term() < applied.term()) {
-      folder.giveUpIdentity(gap, applied.term());
+      folder.resetIdentity(gap, applied.term());
     }
-    log.warn("{}: its log begins anew after {}", folder.name(), applied.index());
+    log.warn("{}: log reset to index {}", folder.name(), applied.index());
     stored.resetTo(new SnapshotMeta(applied.index(), applied.term(), Membership.EMPTY));
     stored.setHardState(folder.hardState());
   }

@@ -162,7 +162,7 @@ final class WalRecovery {
       Optional<ReplicaFolder> folder = find(group);
       if (folder.isPresent()) {
         folder.get().keep(newer(folder.get().hardState(), inLog, name(group)));
-        folder.get().giveUpIdentity(reason, 0);
+        folder.get().resetIdentity(reason, 0);
       } else if (specs.containsKey(group)) {
         log.warn("{}: {}; it rejoins its group", name(group), reason);
         folders.put(group, create(group, inLog, true));
@@ -197,8 +197,8 @@ final class WalRecovery {
       folders.put(group, folder);
     }
     if (!logged) {
-      boolean promised = !folder.hardState().equals(HardState.INITIAL);
-      if (promised && !folder.isRejoiningAnew()) {
+      boolean hasHardState = !folder.hardState().equals(HardState.INITIAL);
+      if (hasHardState && !folder.hasFreshRejoinIdentity()) {
         resetIdentities(Set.of(group), "the group is missing from the write-ahead log", Map.of());
       }
       Membership first = folder.isRejoining() ? Membership.EMPTY : spec.bootstrap();
@@ -217,7 +217,7 @@ final class WalRecovery {
     }
   }
 
-  /** A replica whose log differs from its group's begins again as a new one. */
+  /** Resets a replica whose log diverged from its group's, so that it rejoins as a new one. */
   private void discardDivergedLog(int group, WriteAheadLog wal) throws IOException {
     ReplicaFolder folder = folders.get(group);
     if (folder == null || !folder.isLogRefuted()) {

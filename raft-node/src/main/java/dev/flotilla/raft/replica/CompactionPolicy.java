@@ -25,9 +25,9 @@ final class CompactionPolicy {
   private boolean forced;
 
   /** The counts when the current flush started. */
-  private long begunEntries;
+  private long entriesAtFlush;
 
-  private long begunBytes;
+  private long bytesAtFlush;
   private long notBeforeNanos;
 
   CompactionPolicy(NodeOptions.Limits limits, GroupLog log, long nowNanos) {
@@ -55,8 +55,8 @@ final class CompactionPolicy {
   /** The flush failed because the disk is full. */
   void failed(long nowNanos) {
     flushing = false;
-    entries += begunEntries;
-    bytes += begunBytes;
+    entries += entriesAtFlush;
+    bytes += bytesAtFlush;
     notBeforeNanos = nowNanos + RETRY_NANOS;
   }
 
@@ -64,8 +64,8 @@ final class CompactionPolicy {
   void begin(boolean force) {
     flushing = true;
     forced = force;
-    begunEntries = entries;
-    begunBytes = bytes;
+    entriesAtFlush = entries;
+    bytesAtFlush = bytes;
     entries = 0;
     bytes = 0;
   }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reserves the last part of the disk for the log. Below the reserve, leaders accept only commands
- * that free room, so that votes, compaction and snapshots still have some. Below a quarter of it,
+ * that free space, which leaves space for votes, compaction and snapshots. Below a quarter of it,
  * they refuse all commands, and followers ignore appended ones: they still vote, and catch up when
  * there is room. Free space is measured at most once a second, or every 50 ms when little is left.
  */
@@ -29,8 +29,8 @@ public final class DiskSpaceMonitor {
   private static final int CRITICAL_DIVISOR = 4;
 
   /**
-   * Below this multiple of the reserve, a node is not made leader because another is full. The gap
-   * keeps leadership from going to and fro.
+   * Below this multiple of the reserve, a node is not a target for disk-full leadership transfers.
+   * The hysteresis prevents flapping.
    */
   private static final int LOW_FACTOR = 2;
 

@@ -6,15 +6,15 @@ import java.util.EnumMap;
 
 /**
  * Limits log lines about a replica's role changes. A replica that cannot win a pre-vote alternates
- * between follower and pre-candidate in the same term; each such change is logged once a minute. A
- * leader that is lost or found is always news, but at most {@value #MAX_A_MINUTE} times a minute in
- * one term. The loop's thread only.
+ * between follower and pre-candidate in the same term; each such change is logged once a minute.
+ * Leader changes are always logged, but at most {@value #MAX_A_MINUTE} times a minute in one term.
+ * The loop's thread only.
  */
 final class LogThrottle {
   static final int MAX_A_MINUTE = 20;
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
-  /** When each role was last logged since the current leader was found, or the last one lost. */
+  /** When each role was last logged since the last leader change. */
   private final EnumMap<Role, Long> logged = new EnumMap<>(Role.class);
 
   private long term;

@@ -42,7 +42,7 @@ final class MemberChange {
     ADDING_LEARNER,
     CATCHING_UP,
     CHANGING_VOTERS,
-    GIVING_UP,
+    ROLLING_BACK,
     ENDED
   }
 
@@ -51,12 +51,12 @@ final class MemberChange {
   private final MemberChangeListener listener;
 
   /** The node to add; 0 for none. */
-  private final int newcomer;
+  private final int addedNode;
 
   private final String address;
 
   /** The node to remove; 0 for none. */
-  private final int leaver;
+  private final int removedNode;
 
   private final String goal;
   private final long timeoutMillis;
@@ -69,7 +69,7 @@ final class MemberChange {
   private long reportNanos;
 
   /** Whether the core has accepted a step that may still take effect. */
-  private boolean begun;
+  private boolean stepAccepted;
 
   MemberChange(
       ReplicaContext context,
@@ -79,17 +79,17 @@ final class MemberChange {
     this.context = context;
     this.replica = replica;
     this.listener = listener;
-    // Parts that the request does not have read as 0 and "".
+    // Absent fields default to 0 and "".
     AddMember added =
         request.hasReplace() ? request.getReplace().getReplacement() : request.getAdd();
-    newcomer = added.getNode();
+    addedNode = added.getNode();
     address = added.getAddress();
-    leaver = request.hasReplace() ? request.getReplace().getNode() : request.getRemove().getNode();
+    removedNode = request.hasReplace() ? request.getReplace().getNode() : request.getRemove().getNode();
     goal =
         switch (request.getChangeCase()) {
-          case ADD -> "adding node " + newcomer;
-          case REMOVE -> "removing node " + leaver;
-          case REPLACE -> "replacing node " + leaver + " by node " + newcomer;
+          case ADD -> "adding node " + addedNode;
+          case REMOVE -> "removing node " + removedNode;
+          case REPLACE -> "replacing node " + removedNode + " by node " + addedNode;
           case CHANGE_NOT_SET -> "nothing";
         };
     timeoutMillis =
@@ -112,20 +112,20 @@ final class MemberChange {
   }
 
   /** Why the request is invalid; null when it is valid. */
-  @Nullable String objection() {
-    boolean replaces = newcomer != 0 && leaver != 0;
-    if (newcomer == 0 && leaver == 0) {
+  @Nullable String validationError() {
+    boolean replaces = addedNode != 0 && removedNode != 0;
+    if (addedNode == 0 && removedNode == 0) {
       return "the request names no change";
     }
-    if (newcomer < 0 || leaver < 0 || newcomer == leaver) {
-      return "the request names no two nodes";
+    if (addedNode < 0 || removedNode < 0 || addedNode == removedNode) {
+      return "the node ids must be positive and distinct";
     }
-    if (newcomer != 0 && (address.isEmpty() || address.length() > Member.MAX_ADDRESS_CHARS)) {
-      return "the address of node " + newcomer + " is missing";
+    if (addedNode != 0 && (address.isEmpty() || address.length() > Member.MAX_ADDRESS_CHARS)) {
+      return "the address of node " + addedNode + " is missing";
     }
     Membership membership = replica.status().membership();
-    if (replaces && !membership.contains(leaver) && !membership.isVoter(newcomer)) {
-      return "node " + leaver + " is no member";
+    if (replaces && !membership.contains(removedNode) && !membership.isVoter(addedNode)) {
+      return "node " + removedNode + " is no member";
     }
     return null;
   }
@@ -138,7 +138,7 @@ final class MemberChange {
   void advance() {
     CoreStatus status = replica.status();
     if (isReached(status)) {
-      end(ChangeStage.CHANGE_STAGE_DONE, begun ? "done" : "nothing to do: it is so already");
+      end(ChangeStage.CHANGE_STAGE_DONE, stepAccepted ? "done" : "nothing to do: already in effect");
       return;
     }
     if (!replica.leads() || status.term() != term) {
@@ -156,10 +156,10 @@ final class MemberChange {
       }
       case CATCHING_UP -> catchUp(status);
       case CHANGING_VOTERS -> checkDeadline(status);
-      case GIVING_UP -> giveUp(status);
+      case ROLLING_BACK -> rollBack(status);
       case ENDED -> {}
     }
-    if (stage == Stage.STARTING || stage == Stage.GIVING_UP) {
+    if (stage == Stage.STARTING || stage == Stage.ROLLING_BACK) {
       reportNanos = context.nowNanos + RETRY_EVERY_NANOS;
     }
   }
@@ -167,42 +167,42 @@ final class MemberChange {
   private boolean isReached(CoreStatus status) {
     Membership membership = status.membership();
     return status.membershipSettled()
-        && (newcomer == 0 || membership.voters().contains(newcomer))
-        && (leaver == 0 || !membership.contains(leaver));
+        && (addedNode == 0 || membership.voters().contains(addedNode))
+        && (removedNode == 0 || !membership.contains(removedNode));
   }
 
   private void begin(CoreStatus status) {
     Membership membership = status.membership();
-    boolean learnerFirst = newcomer != 0 && !membership.isVoter(newcomer);
-    Membership target = learnerFirst ? withLearner(membership) : without(membership, leaver);
-    String objection = learnerFirst ? null : objectionTo(target, status);
-    if (objection != null) {
-      refuse(objection);
+    boolean learnerFirst = addedNode != 0 && !membership.isVoter(addedNode);
+    Membership target = learnerFirst ? withLearner(membership) : without(membership, removedNode);
+    String error = learnerFirst ? null : quorumError(target, status);
+    if (error != null) {
+      refuse(error);
       return;
     }
     if (target.equals(membership)) {
       enter(Stage.CATCHING_UP, status); // started by an earlier leader
       return;
     }
-    if (learnerFirst && !context.peers.isConnected(newcomer)) {
+    if (learnerFirst && !context.peers.isConnected(addedNode)) {
       awaitConnection();
       return;
     }
-    if (ask(target, status)) {
-      begun = true;
+    if (proposeStep(target, status)) {
+      stepAccepted = true;
       enter(learnerFirst ? Stage.ADDING_LEARNER : Stage.CHANGING_VOTERS, replica.status());
     }
   }
 
   /**
-   * A new node connects to the nodes of its cluster file by itself. Until it has, its address is a
-   * mere claim, and this node would send the group's data there.
+   * A new node dials the nodes in its cluster file. Until it connects, its address is unverified,
+   * so the group's data must not be sent there.
    */
   private void awaitConnection() {
     if (context.nowNanos - stepDeadlineNanos >= 0) {
       refuse(
           "node "
-              + newcomer
+              + addedNode
               + " is not connected to this node: start it first, with a cluster file that names "
               + context.options.name());
     }
@@ -210,8 +210,8 @@ final class MemberChange {
 
   private Membership withLearner(Membership membership) {
     TreeSet<Integer> learners = new TreeSet<>(membership.learners());
-    learners.add(newcomer);
-    Member member = new Member(newcomer, membership.incarnationOf(newcomer), address, true, leaver);
+    learners.add(addedNode);
+    Member member = new Member(addedNode, membership.incarnationOf(addedNode), address, true, removedNode);
     return new Membership(membership.voters(), Set.of(), learners, Set.of(), membership.members())
         .with(member);
   }
@@ -225,9 +225,9 @@ final class MemberChange {
   }
 
   /** Why the group would stop with these voters; null when it would not. */
-  private @Nullable String objectionTo(Membership target, CoreStatus status) {
+  private @Nullable String quorumError(Membership target, CoreStatus status) {
     if (target.voters().isEmpty()) {
-      return "node " + leaver + " is the group's last voter";
+      return "node " + removedNode + " is the group's last voter";
     }
     long timeoutNanos = context.options.raft().electionTimeoutMaxNanos();
     long alive =
@@ -241,14 +241,14 @@ final class MemberChange {
     return alive > target.voters().size() / 2
         ? null
         : "without node %s only %s of %s voters answer, and the group would stop"
-            .formatted(leaver, alive, target.voters().size());
+            .formatted(removedNode, alive, target.voters().size());
   }
 
   /**
    * Passes a step to the core; returns whether it was accepted. A refused step is retried until its
    * timeout.
    */
-  private boolean ask(Membership target, CoreStatus status) {
+  private boolean proposeStep(Membership target, CoreStatus status) {
     Refusal refusal = replica.change(target);
     if (refusal == null) {
       return true;
@@ -271,10 +271,10 @@ final class MemberChange {
   }
 
   private void stepRefused(String reason) {
-    if (stage == Stage.GIVING_UP) {
+    if (stage == Stage.ROLLING_BACK) {
       end(
           ChangeStage.CHANGE_STAGE_UNKNOWN,
-          "node " + newcomer + " did not catch up in time and is a learner still: " + reason);
+          "node " + addedNode + " did not catch up in time and is a learner still: " + reason);
     } else {
       refuse(reason);
     }
@@ -282,37 +282,37 @@ final class MemberChange {
 
   private void catchUp(CoreStatus status) {
     Membership membership = status.membership();
-    if (membership.voters().contains(newcomer)) {
-      begun = true;
+    if (membership.voters().contains(addedNode)) {
+      stepAccepted = true;
       enter(Stage.CHANGING_VOTERS, status);
-    } else if (!membership.contains(newcomer)) {
-      refuse("node " + newcomer + " is no longer a learner of the group");
+    } else if (!membership.contains(addedNode)) {
+      refuse("node " + addedNode + " is no longer a learner of the group");
     } else if (context.nowNanos - deadlineNanos >= 0) {
       stepDeadlineNanos = context.nowNanos + STEP_TIMEOUT_NANOS;
       deadlineNanos = stepDeadlineNanos + STEP_TIMEOUT_NANOS;
-      stage = Stage.GIVING_UP;
-      giveUp(status);
+      stage = Stage.ROLLING_BACK;
+      rollBack(status);
     } else if (context.nowNanos - reportNanos >= 0) {
       report(ChangeStage.CHANGE_STAGE_CATCHING_UP, "", status);
     }
   }
 
   /** Removes a learner that did not catch up in time. */
-  private void giveUp(CoreStatus status) {
+  private void rollBack(CoreStatus status) {
     Membership membership = status.membership();
-    if (membership.voters().contains(newcomer)) {
+    if (membership.voters().contains(addedNode)) {
       enter(Stage.CHANGING_VOTERS, status); // caught up meanwhile
-    } else if (membership.contains(newcomer)) {
-      Membership target = without(membership, newcomer);
+    } else if (membership.contains(addedNode)) {
+      Membership target = without(membership, addedNode);
       if (status.membershipSettled()) {
-        ask(target, status);
+        proposeStep(target, status);
       } else {
         checkDeadline(status);
       }
     } else if (status.membershipSettled()) {
       refuse(
           "node %s did not catch up within %s ms and was removed again"
-              .formatted(newcomer, timeoutMillis));
+              .formatted(addedNode, timeoutMillis));
     } else {
       checkDeadline(status);
     }
@@ -322,7 +322,7 @@ final class MemberChange {
     if (context.nowNanos - deadlineNanos >= 0) {
       end(
           ChangeStage.CHANGE_STAGE_UNKNOWN,
-          "not committed in time; the membership on the way is " + status.membership());
+          "not committed in time; the pending membership is " + status.membership());
     }
   }
 
@@ -335,16 +335,16 @@ final class MemberChange {
       case ADDING_LEARNER ->
           report(
               ChangeStage.CHANGE_STAGE_ADDING_LEARNER,
-              "node " + newcomer + " becomes a learner",
+              "node " + addedNode + " becomes a learner",
               status);
       case CATCHING_UP ->
           report(
               ChangeStage.CHANGE_STAGE_CATCHING_UP,
-              "node " + newcomer + " is a learner and catches up",
+              "node " + addedNode + " is a learner and catches up",
               status);
       case CHANGING_VOTERS ->
           report(ChangeStage.CHANGE_STAGE_CHANGING_VOTERS, "the voters change", status);
-      case STARTING, GIVING_UP, ENDED -> {}
+      case STARTING, ROLLING_BACK, ENDED -> {}
     }
   }
 
@@ -353,7 +353,7 @@ final class MemberChange {
     if (stage == Stage.ENDED) {
       return;
     }
-    if (begun || stage == Stage.CATCHING_UP || stage == Stage.GIVING_UP) {
+    if (stepAccepted || stage == Stage.CATCHING_UP || stage == Stage.ROLLING_BACK) {
       end(
           ChangeStage.CHANGE_STAGE_UNKNOWN,
           reason + ": the group's next leader may finish it, ask that one for the members");
@@ -367,7 +367,7 @@ final class MemberChange {
     end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, reason);
   }
 
-  private void end(ChangeStage how, String message) {
+  private void end(ChangeStage changeStage, String message) {
     stage = Stage.ENDED;
     log.info(
         "{} {} in term {}: {}: {}: {}",
@@ -375,17 +375,17 @@ final class MemberChange {
         replica.name,
         term,
         goal,
-        how == ChangeStage.CHANGE_STAGE_DONE ? "done" : how,
+        changeStage == ChangeStage.CHANGE_STAGE_DONE ? "done" : changeStage,
         message);
-    report(how, goal + ": " + message, replica.status());
+    report(changeStage, goal + ": " + message, replica.status());
   }
 
-  private void report(ChangeStage how, String message, CoreStatus status) {
+  private void report(ChangeStage changeStage, String message, CoreStatus status) {
     reportNanos =
         stage == Stage.CATCHING_UP ? context.nowNanos + REPORT_EVERY_NANOS : Long.MAX_VALUE;
     ChangeMembersProgress.Builder progress =
         ChangeMembersProgress.newBuilder()
-            .setStage(how)
+            .setStage(changeStage)
             .setMessage(message)
             .setLastIndex(status.lastIndex())
             .setLeader(replica.leader())
@@ -393,7 +393,7 @@ final class MemberChange {
             .addAllVoters(status.membership().voters())
             .addAllLearners(status.membership().learners());
     for (CoreStatus.PeerStatus peer : status.peers()) {
-      if (peer.node() == newcomer) {
+      if (peer.node() == addedNode) {
         progress.setMatchIndex(peer.matchIndex());
       }
     }
@@ -401,7 +401,7 @@ final class MemberChange {
       listener.progress(progress.build());
     } catch (RuntimeException e) {
       // The listener failed; the change continues without it.
-      log.warn("{} {}: progress of {} not told", context.options.name(), replica.name, goal, e);
+      log.warn("{} {}: could not report the progress of {}", context.options.name(), replica.name, goal, e);
     }
   }
 }

@@ -48,9 +48,9 @@ public final class MembershipChanges {
       change.refuse("one change at a time: this node is " + before.goal() + " already");
       return;
     }
-    String objection = change.objection();
-    if (objection != null) {
-      change.refuse(objection);
+    String error = change.validationError();
+    if (error != null) {
+      change.refuse(error);
       return;
     }
     running.put(group, change);

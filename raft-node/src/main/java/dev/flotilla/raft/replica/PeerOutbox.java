@@ -38,7 +38,7 @@ public final class PeerOutbox {
   }
 
   /**
-   * @param disk sent along, because a node without room should not lead
+   * @param disk its state is sent to peers, because a node low on space should not lead
    */
   PeerOutbox(Transport transport, Clock clock, DiskSpaceMonitor disk) {
     this.transport = transport;
@@ -72,7 +72,7 @@ public final class PeerOutbox {
     Pending pending =
         (now ? immediate : afterDurable).computeIfAbsent(message.to(), peer -> new Pending());
     pending.batch.addMessages(MessageCodec.encode(group, message, incarnation, groupMillis));
-    // What waits for the disk is never sent early. Only replies and votes do, and they are small.
+    // Never send AFTER_DURABLE messages early. They are only replies and votes, which are small.
     if (now) {
       pending.bytes += sizeOf(message);
       if (pending.bytes >= BATCH_BYTES) {

@@ -3,14 +3,14 @@ package dev.flotilla.raft.replica;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 
 /**
- * What a node says about itself in every batch of messages; see {@link MessageBatch}.
+ * The sender's status in every batch of messages; see {@link MessageBatch}.
  *
  * @param wallMillis 0 when unknown
  */
 public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis) {
   public static final PeerReport NONE = new PeerReport(0, false, false, 0);
 
-  /** By then a JVM under load has compiled most of what it runs. */
+  /** Approximate JIT warm-up time under load. */
   static final int MAX_UPTIME_MILLIS = 60_000;
 
   public static PeerReport of(MessageBatch batch) {

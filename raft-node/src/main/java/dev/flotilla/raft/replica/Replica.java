@@ -209,8 +209,8 @@ public final class Replica implements Effects {
       return;
     }
     step(new Input.Receive(message, incarnation));
-    // Before a reply is sent: one to a heartbeat or a vote confirms that this replica has seen the
-    // time. No unknown node may move the time: every key with a time to live would expire.
+    // Update the clock before the reply is sent, because heartbeat and vote replies confirm the
+    // time. Ignore unknown nodes: a forged time could expire every key with a TTL.
     if (leader == message.from() || core.knows(message.from(), incarnation)) {
       leaderClock.note(groupMillis);
     }
@@ -451,7 +451,7 @@ public final class Replica implements Effects {
    * Writes term and vote to the replica's folder before the log, so that the log never has a newer
    * copy (H13).
    */
-  public void keepHardState() {
+  public void persistHardState() {
     if (writtenHardState != null) {
       try {
         folder.keep(writtenHardState);

@@ -62,7 +62,7 @@ public final class ReplicaContext {
     return reports.getOrDefault(node, PeerReport.NONE);
   }
 
-  /** Whether this node started long after the other one, and is still slow. */
+  /** Whether this node started much later than the other, so its JVM is less warmed up. */
   public boolean isColderThan(int node) {
     return reportOf(node).isWarmerThan(peers.uptimeMillis());
   }

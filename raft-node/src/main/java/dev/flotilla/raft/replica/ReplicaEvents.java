@@ -76,25 +76,25 @@ final class ReplicaEvents {
 
   void unknownPeer(Effect.UnknownPeerHeard heard, long term) {
     String registered = Long.toHexString(heard.registered());
-    String speaks = Long.toHexString(heard.incarnation());
+    String sender = Long.toHexString(heard.incarnation());
     log.warn(
-        "{} {} in term {}: node {} is bound to replica {}, what {} says is not counted",
+        "{} {} in term {}: node {} is registered as replica {}, ignoring replica {}",
         node,
         name,
         term,
         heard.node(),
         registered,
-        speaks);
+        sender);
     add(
         EventKind.EVENT_KIND_UNKNOWN_PEER,
         term,
         0,
-        "n" + heard.node() + " speaks with another replica than the one that " + name + " knows");
+        "n" + heard.node() + " uses a different replica than the one that " + name + " knows");
   }
 
   void removed(Effect.RemovalLearned learned, long term) {
     log.info(
-        "{} {} in term {}: removed, its group goes on without it since index {}, says node {}",
+        "{} {} in term {}: removed from the group at index {}, reported by node {}",
         node,
         name,
         term,
@@ -132,11 +132,11 @@ final class ReplicaEvents {
         EventKind.EVENT_KIND_MEMBERS,
         term,
         leader,
-        name + " is made up of " + inWords(changed.membership()));
+        name + " is made up of " + describe(changed.membership()));
   }
 
   /** All members, learners marked; during a joint change, those of both configurations. */
-  private static String inWords(Membership membership) {
+  private static String describe(Membership membership) {
     StringJoiner words = new StringJoiner(" ");
     for (int node : membership.all()) {
       words.add("n" + node + (membership.isVoter(node) ? "" : " (learning)"));

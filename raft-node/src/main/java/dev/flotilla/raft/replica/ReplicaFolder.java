@@ -76,14 +76,14 @@ public final class ReplicaFolder implements AutoCloseable {
       HardState hardState,
       boolean rejoining)
       throws IOException {
-    ReplicaRecord record = new ReplicaRecord(draw(random, 0), rejoining, hardState);
+    ReplicaRecord record = new ReplicaRecord(newIncarnation(random, 0), rejoining, hardState);
     ReplicaFile file = ReplicaFile.create(disk, path(group), owner, group, record);
     ReplicaFolder folder = new ReplicaFolder(disk, name, group, random, file);
     folder.justCreated = true;
     return folder;
   }
 
-  private static long draw(RandomGenerator random, long other) {
+  private static long newIncarnation(RandomGenerator random, long other) {
     long drawn = random.nextLong();
     while (drawn == 0 || drawn == other) {
       drawn = random.nextLong();
@@ -111,7 +111,7 @@ public final class ReplicaFolder implements AutoCloseable {
    * Whether it rejoins and has neither voted nor acknowledged entries yet. The stored flag alone
    * does not tell: it is cleared only at the first start after the group has admitted the replica.
    */
-  public boolean isRejoiningAnew() {
+  public boolean hasFreshRejoinIdentity() {
     return justCreated && isRejoining();
   }
 
@@ -124,12 +124,12 @@ public final class ReplicaFolder implements AutoCloseable {
    * Takes a new incarnation durably, because this replica may have lost votes or entries that it
    * had acknowledged. Term and vote are kept, unless {@code minTerm} is higher.
    */
-  public void giveUpIdentity(String reason, long minTerm) throws IOException {
+  public void resetIdentity(String reason, long minTerm) throws IOException {
     HardState known = file.record().hardState();
     HardState kept = known.term() >= minTerm ? known : new HardState(minTerm, HardState.NO_VOTE);
-    long incarnation = draw(random, file.record().incarnation());
+    long incarnation = newIncarnation(random, file.record().incarnation());
     log.warn(
-        "{} in term {}: {}; replica {} gives up its identity and rejoins its group as {}",
+        "{} in term {}: {}; replica {} is retired and rejoins its group as {}",
         name,
         kept.term(),
         reason,
@@ -154,7 +154,7 @@ public final class ReplicaFolder implements AutoCloseable {
 
   public void prepare() throws IOException {
     if (disk.exists(path + DAMAGED_MARK)) {
-      log.warn("{}: its state was found damaged in the life before", name);
+      log.warn("{}: its state was found damaged before the restart", name);
       setStateAside();
     }
     disk.createDirectories(state());
@@ -167,7 +167,7 @@ public final class ReplicaFolder implements AutoCloseable {
       DiskFiles.createMarker(disk, path + DAMAGED_MARK);
     } catch (IOException e) {
       // The next start detects the damage itself.
-      log.warn("{}: the damage to its state is not noted", name, e);
+      log.warn("{}: could not mark the state as damaged", name, e);
     }
   }
 
@@ -180,18 +180,21 @@ public final class ReplicaFolder implements AutoCloseable {
     try {
       DiskFiles.createMarker(disk, path + REFUTED_MARK);
     } catch (IOException e) {
-      // After the next start the group refutes the log again.
+      // The mismatch is detected again after the restart.
       damage.addSuppressed(e);
     }
     return new StorageFailure("comparing the log of " + name, damage);
   }
 
-  /** Whether a quorum had another log than this replica in its life before. */
+  /** Whether the log was found to differ from a quorum's before the last restart. */
   public boolean isLogRefuted() throws IOException {
     return disk.exists(path + REFUTED_MARK);
   }
 
-  /** Removes what a refuted log led to. Called when neither the log nor the identity is left. */
+  /**
+   * Removes the state and snapshots built from a diverged log. Call after the log is removed and
+   * the identity is reset.
+   */
   public void discardDivergedLog() throws IOException {
     disk.deleteRecursively(snapshots());
     setStateAside();

@@ -21,7 +21,7 @@ final class ReplicaSnapshots {
   private final TreeSet<Integer> waiting = new TreeSet<>();
 
   /** The folder of the snapshot being created; null = none is. */
-  private @Nullable String making;
+  private @Nullable String pendingFolder;
 
   ReplicaSnapshots(ReplicaContext context, int group, GroupMetrics metrics) {
     this.context = context;
@@ -31,7 +31,7 @@ final class ReplicaSnapshots {
 
   /** A peer needs a snapshot at {@code minIndex} or later. */
   void needed(int peer, long term, long minIndex) {
-    if (making != null) {
+    if (pendingFolder != null) {
       waiting.add(peer);
     } else {
       context.snapshots.find(group, peer, term, minIndex);
@@ -41,11 +41,11 @@ final class ReplicaSnapshots {
   /** No stored snapshot is new enough. */
   void checkpointWanted(int peer, String staging) {
     waiting.add(peer);
-    if (making != null) {
+    if (pendingFolder != null) {
       context.snapshots.discard(staging);
       return;
     }
-    making = staging;
+    pendingFolder = staging;
     context.applier.submit(new ApplierWork.Checkpoint(group, staging));
   }
 
@@ -55,7 +55,7 @@ final class ReplicaSnapshots {
   }
 
   void published(StoredSnapshot snapshot, long term) {
-    making = null;
+    pendingFolder = null;
     for (int peer : waiting) {
       context.snapshots.send(group, peer, term, snapshot);
     }
@@ -64,10 +64,10 @@ final class ReplicaSnapshots {
 
   /** Returns the peers that do not get a snapshot now. */
   List<Integer> failed() {
-    if (making != null) {
-      context.snapshots.discard(making);
+    if (pendingFolder != null) {
+      context.snapshots.discard(pendingFolder);
     }
-    making = null;
+    pendingFolder = null;
     metrics.snapshotsFailed.incrementAndGet();
     List<Integer> peers = List.copyOf(waiting);
     waiting.clear();

@@ -14,16 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica's leadership transfers: their target, and who waits for their end. The loop's thread
+ * One replica's leadership transfers: their target, and completion callbacks. The loop's thread
  * only.
  */
 public final class ReplicaTransfers {
   private static final Logger log = LoggerFactory.getLogger(ReplicaTransfers.class);
 
-  /** By then the other members have measured and reported their disks, which may be full too. */
+  /** Gives the other members time to report their disks, which may be full too. */
   private static final long DISK_FULL_PAUSE_NANOS = 2_000_000_000L;
 
-  /** Entries that a follower which keeps up may lack under load. */
+  /** Maximum lag in entries for a follower to count as caught up under load. */
   private static final long MAX_LAG = 16;
 
   private final ReplicaContext context;
@@ -55,8 +55,8 @@ public final class ReplicaTransfers {
   }
 
   /**
-   * Moves leadership away from a node that has no room for commands, to a member that has. Without
-   * such a member the leader stays: it still serves reads.
+   * Transfers leadership from a node with a full disk to a member with free space. If there is
+   * none, the leader stays and still serves reads.
    */
   void startIfDiskFull() {
     if (!replica.leads() || !context.disk.isFull(context.nowNanos)) {
@@ -73,7 +73,7 @@ public final class ReplicaTransfers {
         .min(Comparator.comparingLong(PeerStatus::sinceContactNanos))
         .ifPresent(peer -> {
           log.warn(
-              "{} {}: no room for commands, transferring leadership to node {}, which has",
+              "{} {}: disk full, transferring leadership to node {}",
               context.options.name(),
               replica.name,
               peer.node());
@@ -82,8 +82,8 @@ public final class ReplicaTransfers {
   }
 
   /**
-   * Keeps leadership away from a node that has just started, if an older one can take it at once. 0
-   * leaves the choice to the core.
+   * Prefers a caught-up follower with a warmed-up JVM over one that has just started. 0 leaves the
+   * choice to the core.
    */
   private int warmSuccessor(CoreStatus status) {
     List<Integer> byUptime =

@@ -4,7 +4,7 @@ package dev.flotilla.raft.replica;
 public final class StorageFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  public StorageFailure(String doing, Throwable cause) {
-    super(doing, cause);
+  public StorageFailure(String operation, Throwable cause) {
+    super(operation, cause);
   }
 }

@@ -14,7 +14,7 @@ final class WakeSchedule {
    * Group time and monotonic clock may drift apart, so a distant wake-up is checked again at this
    * interval.
    */
-  private static final long LOOK_AGAIN_NANOS = 1_000_000_000L;
+  private static final long RECHECK_NANOS = 1_000_000_000L;
 
   /**
    * Pause before the same command is proposed again, so that a faulty state machine cannot fill the
@@ -69,7 +69,7 @@ final class WakeSchedule {
       return Long.MAX_VALUE;
     }
     long millis = Math.max(0, wanted.get().atMillis() - stampMillis);
-    long nanos = Math.min(LOOK_AGAIN_NANOS, Math.min(millis, 60_000) * NANOS_PER_MILLI);
+    long nanos = Math.min(RECHECK_NANOS, Math.min(millis, 60_000) * NANOS_PER_MILLI);
     return Math.max(notBeforeNanos, nowNanos + nanos);
   }
 

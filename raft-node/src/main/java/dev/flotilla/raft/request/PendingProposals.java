@@ -19,10 +19,10 @@ public final class PendingProposals {
   /** One entry's commands, in the order of its frame. */
   public record Proposal(long index, long term, List<ClientCall> calls, long proposedNanos) {}
 
-  private record Asked(List<ClientCall> calls, long askedNanos) {}
+  private record Submitted(List<ClientCall> calls, long submittedNanos) {}
 
   /** Passed to the core, which accepts or refuses within the same step. */
-  private final Map<Long, Asked> asked = new LinkedHashMap<>();
+  private final Map<Long, Submitted> submitted = new LinkedHashMap<>();
 
   private final ArrayDeque<Proposal> accepted = new ArrayDeque<>();
 
@@ -30,15 +30,15 @@ public final class PendingProposals {
   private long nextDeadlineNanos = Long.MAX_VALUE;
 
   public void ask(long proposalId, List<ClientCall> calls, long nowNanos) {
-    asked.put(proposalId, new Asked(calls, nowNanos));
+    submitted.put(proposalId, new Submitted(calls, nowNanos));
   }
 
   public void accept(long proposalId, long index, long term) {
-    Asked proposal = asked.remove(proposalId);
+    Submitted proposal = submitted.remove(proposalId);
     if (proposal == null) {
       return;
     }
-    accepted.add(new Proposal(index, term, proposal.calls(), proposal.askedNanos()));
+    accepted.add(new Proposal(index, term, proposal.calls(), proposal.submittedNanos()));
     for (ClientCall call : proposal.calls()) {
       nextDeadlineNanos = Math.min(nextDeadlineNanos, call.deadlineNanos());
     }
@@ -46,7 +46,7 @@ public final class PendingProposals {
 
   /** Removes a refused proposal; returns its commands. */
   public List<ClientCall> refuse(long proposalId) {
-    Asked proposal = asked.remove(proposalId);
+    Submitted proposal = submitted.remove(proposalId);
     return proposal == null ? List.of() : proposal.calls();
   }
 
@@ -69,8 +69,8 @@ public final class PendingProposals {
         all.remove();
       }
     }
-    asked.values().forEach(proposal -> taken.addAll(proposal.calls()));
-    asked.clear();
+    submitted.values().forEach(proposal -> taken.addAll(proposal.calls()));
+    submitted.clear();
     return taken;
   }
 
@@ -94,6 +94,6 @@ public final class PendingProposals {
   }
 
   public boolean isEmpty() {
-    return asked.isEmpty() && accepted.isEmpty();
+    return submitted.isEmpty() && accepted.isEmpty();
   }
 }

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives one group's snapshot. It accepts only the next expected chunk, reports the next position
- * to the sender, verifies complete files, and finally gives the folder its name. When the store has
- * a snapshot at least as new, that one is verified instead and nothing is transferred.
+ * to the sender, verifies complete files, and finally renames the folder into place. When the store
+ * has a snapshot at least as new, that one is verified instead and nothing is transferred.
  */
 final class IncomingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(IncomingTransfer.class);
@@ -144,7 +144,7 @@ final class IncomingTransfer implements AutoCloseable {
     }
     boolean busy = check != null || (files != null && files.hasUnverified());
     if (!busy && nowNanos - lastHeardNanos >= 2 * context.options().stallNanos()) {
-      log.info("group {}: snapshot from node {}: nothing comes any more", store.group(), from);
+      log.info("group {}: snapshot from node {}: transfer stalled", store.group(), from);
       done = true;
       return 0;
     }

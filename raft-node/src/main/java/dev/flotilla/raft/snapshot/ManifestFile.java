@@ -84,9 +84,9 @@ final class ManifestFile {
     } catch (InvalidProtocolBufferException e) {
       throw new SnapshotDamagedException(path + " does not parse: " + e.getMessage());
     }
-    Optional<String> objection = objection(manifest, group);
-    if (objection.isPresent()) {
-      throw new SnapshotDamagedException(path + ": " + objection.get());
+    Optional<String> error = validationError(manifest, group);
+    if (error.isPresent()) {
+      throw new SnapshotDamagedException(path + ": " + error.get());
     }
     return manifest;
   }
@@ -95,7 +95,7 @@ final class ManifestFile {
    * Why a manifest is invalid; empty when it is valid. It may come from a peer, and its names
    * become file names.
    */
-  static Optional<String> objection(SnapshotManifest manifest, int group) {
+  static Optional<String> validationError(SnapshotManifest manifest, int group) {
     if (manifest.getFormatVersion() != FORMAT_VERSION) {
       return Optional.of("snapshot format " + manifest.getFormatVersion() + " is not known");
     }
@@ -111,10 +111,10 @@ final class ManifestFile {
     } catch (IllegalArgumentException e) {
       return Optional.of("its membership is impossible: " + e.getMessage());
     }
-    return objectionToFiles(manifest);
+    return fileListError(manifest);
   }
 
-  private static Optional<String> objectionToFiles(SnapshotManifest manifest) {
+  private static Optional<String> fileListError(SnapshotManifest manifest) {
     if (manifest.getFilesCount() > MAX_FILES || manifest.getSerializedSize() > MAX_BYTES) {
       return Optional.of("too many files: " + manifest.getFilesCount());
     }
@@ -133,7 +133,7 @@ final class ManifestFile {
     return Optional.empty();
   }
 
-  /** ASCII, because a file system may not take other characters, or count them as several. */
+  /** ASCII only: file systems may reject other characters or encode them as several bytes. */
   private static boolean isPlainName(String name) {
     if (name.isEmpty()
         || name.length() > MAX_NAME_CHARS

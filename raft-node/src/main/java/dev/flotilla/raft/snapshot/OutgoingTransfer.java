@@ -142,12 +142,12 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private void onContinue(SnapshotProgress progress, long nowNanos) {
-    Position told = new Position(progress.getNextFile(), progress.getNextOffset());
-    if (progress.getSequence() <= lastSequence || !told.isWithin(manifest)) {
+    Position reported = new Position(progress.getNextFile(), progress.getNextOffset());
+    if (progress.getSequence() <= lastSequence || !reported.isWithin(manifest)) {
       return;
     }
     lastSequence = progress.getSequence();
-    Position wanted = told.skipComplete(manifest);
+    Position wanted = reported.skipComplete(manifest);
     // At the end the receiver verifies checksums, which may take long: any report then counts as
     // progress.
     boolean alive = wanted.equals(Position.end(manifest));
@@ -296,7 +296,7 @@ final class OutgoingTransfer implements AutoCloseable {
       case DAMAGED -> {
         // The next request then creates a new snapshot.
         store.discard(snapshot);
-        fail(failure + ", and so it is");
+        fail(failure + ", and the local copy is damaged");
         yield 0;
       }
     };

@@ -99,7 +99,7 @@ public final class SnapshotExchange {
   // group.
   private final ArrayDeque<Arrived> inbox = new ArrayDeque<>();
   private long inboxBytes;
-  private final TreeMap<Route, OutgoingTransfer> wanted = new TreeMap<>();
+  private final TreeMap<Route, OutgoingTransfer> requested = new TreeMap<>();
   private final TreeSet<Integer> disconnected = new TreeSet<>();
 
   private final AtomicLong dropped = new AtomicLong();
@@ -138,8 +138,8 @@ public final class SnapshotExchange {
   }
 
   /**
-   * Only this node may offer snapshots of the group from now on. Any other could fill the disk, or
-   * store a snapshot that hides the true ones. Thread-safe.
+   * Accepts the group's snapshots only from this leader. Other senders could fill the disk or
+   * shadow valid snapshots. Thread-safe.
    *
    * @param leader 0 = none
    */
@@ -156,7 +156,7 @@ public final class SnapshotExchange {
         new OutgoingTransfer(context, store(group), peer, term, snapshot, clock.nanoTime());
     OutgoingTransfer replaced;
     synchronized (inbox) {
-      replaced = wanted.put(new Route(group, peer), transfer);
+      replaced = requested.put(new Route(group, peer), transfer);
     }
     if (replaced != null) {
       replaced.close();
@@ -208,30 +208,30 @@ public final class SnapshotExchange {
     long wait = Long.MAX_VALUE;
     for (Map.Entry<Integer, IncomingTransfer> each : List.copyOf(incoming.entrySet())) {
       wait = Math.min(wait, each.getValue().step(now));
-      settle(each.getKey(), each.getValue());
+      finishIfDone(each.getKey(), each.getValue());
     }
     for (Map.Entry<Route, OutgoingTransfer> each : List.copyOf(outgoing.entrySet())) {
       wait = Math.min(wait, each.getValue().step(now));
-      settle(each.getKey(), each.getValue());
+      finishIfDone(each.getKey(), each.getValue());
     }
     return wait;
   }
 
   private void takeRequests(long now) {
     Set<Integer> lostPeers;
-    TreeMap<Route, OutgoingTransfer> begun;
+    TreeMap<Route, OutgoingTransfer> started;
     synchronized (inbox) {
       lostPeers = new TreeSet<>(disconnected);
-      begun = new TreeMap<>(wanted);
+      started = new TreeMap<>(requested);
       disconnected.clear();
-      wanted.clear();
+      requested.clear();
     }
     outgoing.forEach((route, transfer) -> {
       if (lostPeers.contains(route.peer)) {
         transfer.onDisconnected(now);
       }
     });
-    begun.forEach(this::begin);
+    started.forEach(this::begin);
   }
 
   private void begin(Route route, OutgoingTransfer transfer) {
@@ -262,7 +262,7 @@ public final class SnapshotExchange {
         IncomingTransfer transfer = incoming.get(message.getGroup());
         if (transfer != null) {
           transfer.onChunk(from, message.getChunk(), now);
-          settle(message.getGroup(), transfer);
+          finishIfDone(message.getGroup(), transfer);
         }
       }
       case PROGRESS -> {
@@ -284,13 +284,13 @@ public final class SnapshotExchange {
       refuse(from, message, "node " + self + " does not host group " + group);
       return;
     }
-    Optional<String> objection = ManifestFile.objection(manifest, group);
-    if (objection.isPresent()) {
-      refuse(from, message, objection.get());
+    Optional<String> error = ManifestFile.validationError(manifest, group);
+    if (error.isPresent()) {
+      refuse(from, message, error.get());
       return;
     }
     if (leaders.getOrDefault(group, from) != from) {
-      return; // a leader repeats its offer
+      return; // not our leader; a real leader will retry
     }
     IncomingTransfer current = incoming.get(group);
     if (current != null && !current.manifest().equals(manifest)) {
@@ -316,11 +316,11 @@ public final class SnapshotExchange {
         ManifestFile.totalBytes(manifest),
         from,
         message.getTerm());
-    IncomingTransfer begun = new IncomingTransfer(context, store, manifest, now);
-    incoming.put(group, begun);
-    begun.offered(from, message.getTerm(), offer.getTransfer(), now);
-    begun.begin(isKnownIntact(store));
-    settle(group, begun);
+    IncomingTransfer started = new IncomingTransfer(context, store, manifest, now);
+    incoming.put(group, started);
+    started.offered(from, message.getTerm(), offer.getTransfer(), now);
+    started.begin(isKnownIntact(store));
+    finishIfDone(group, started);
   }
 
   private boolean isKnownIntact(SnapshotStore store) {
@@ -345,7 +345,7 @@ public final class SnapshotExchange {
    * Removes an ended transfer and reports its result: to the replica first, then to the sender
    * (H42).
    */
-  private void settle(int group, IncomingTransfer transfer) {
+  private void finishIfDone(int group, IncomingTransfer transfer) {
     if (!transfer.isDone() || !incoming.remove(group, transfer)) {
       return;
     }
@@ -358,7 +358,7 @@ public final class SnapshotExchange {
     }
   }
 
-  private void settle(Route route, OutgoingTransfer transfer) {
+  private void finishIfDone(Route route, OutgoingTransfer transfer) {
     if (!transfer.isDone() || !outgoing.remove(route, transfer)) {
       return;
     }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One group's snapshots on disk: {@code <directory>/<index>-<term>/} with files and MANIFEST, and
  * staging folders beside them. A folder gets its final name only after everything in it is synced
- * (H33, H42). It is renamed before it is deleted, and the next start deletes what a crash left.
+ * (H33, H42). It is renamed before it is deleted, and the next start deletes crash leftovers.
  *
  * <p>Thread-safe: one thread writes snapshots, others may look up and hold them.
  */
@@ -206,10 +206,10 @@ public final class SnapshotStore {
       }
     }
     SnapshotManifest complete = manifest.build();
-    Optional<String> objection = ManifestFile.objection(complete, group);
-    if (objection.isPresent()) {
+    Optional<String> error = ManifestFile.validationError(complete, group);
+    if (error.isPresent()) {
       throw new SnapshotDamagedException(
-          "cannot publish " + stagingDirectory + ": " + objection.get());
+          "cannot publish " + stagingDirectory + ": " + error.get());
     }
     ManifestFile.write(disk, stagingDirectory, complete);
     return adopt(stagingDirectory, complete);
@@ -229,7 +229,7 @@ public final class SnapshotStore {
     }
   }
 
-  /** Gives a folder with synced files and manifest its final name. */
+  /** Renames a folder with synced files and manifest to its final name. */
   StoredSnapshot adopt(String finishedDirectory, SnapshotManifest manifest) throws IOException {
     StoredSnapshot snapshot = stored(manifest);
     Optional<StoredSnapshot> present = find(snapshot.directory());
@@ -294,17 +294,17 @@ public final class SnapshotStore {
   }
 
   private void retireUnheld(int keep, long beforeIndex) throws IOException {
-    List<StoredSnapshot> gone;
+    List<StoredSnapshot> obsolete;
     synchronized (this) {
-      gone =
+      obsolete =
           snapshots.stream()
               .limit(Math.max(0, snapshots.size() - keep))
               .filter(
                   old -> old.base().index() < beforeIndex && !holds.containsKey(old.directory()))
               .toList();
-      snapshots.removeAll(gone);
+      snapshots.removeAll(obsolete);
     }
-    for (StoredSnapshot snapshot : gone) {
+    for (StoredSnapshot snapshot : obsolete) {
       retire(snapshot.directory());
     }
   }
@@ -335,11 +335,11 @@ public final class SnapshotStore {
     if (!disk.exists(path)) {
       return;
     }
-    String doomed = directory + "/" + DELETED + path.substring(path.lastIndexOf('/') + 1);
-    disk.deleteRecursively(doomed);
-    disk.rename(path, doomed);
+    String trash = directory + "/" + DELETED + path.substring(path.lastIndexOf('/') + 1);
+    disk.deleteRecursively(trash);
+    disk.rename(path, trash);
     disk.syncDirectory(directory);
-    disk.deleteRecursively(doomed);
+    disk.deleteRecursively(trash);
   }
 
   /** Checks every file's size and checksum against the manifest. */

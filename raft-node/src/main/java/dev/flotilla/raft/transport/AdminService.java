@@ -47,10 +47,10 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void changeMembers(
       ChangeMembersRequest request, StreamObserver<ChangeMembersProgress> progress) {
-    Optional<String> objection = ChangeMembersCheck.objection(request);
-    if (objection.isPresent()) {
+    Optional<String> error = ChangeMembersCheck.validationError(request);
+    if (error.isPresent()) {
       progress.onError(
-          Status.INVALID_ARGUMENT.withDescription(objection.get()).asRuntimeException());
+          Status.INVALID_ARGUMENT.withDescription(error.get()).asRuntimeException());
       return;
     }
     AdminAudit.change(
@@ -69,7 +69,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
               node.audit(
                   caller,
                   "begin its groups",
-                  begins ? "it starts again to do so" : "they have begun already");
+                  begins ? "restarting to bootstrap" : "already bootstrapped");
               return BeginReply.newBuilder().setBegins(begins).build();
             }),
         reply);

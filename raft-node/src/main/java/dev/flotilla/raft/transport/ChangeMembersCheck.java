@@ -10,26 +10,26 @@ import java.util.Optional;
 final class ChangeMembersCheck {
   private ChangeMembersCheck() {}
 
-  static Optional<String> objection(ChangeMembersRequest request) {
+  static Optional<String> validationError(ChangeMembersRequest request) {
     if (!isId(request.getGroup())) {
       return Optional.of("a change names a group, from 1 to " + Member.MAX_NODE);
     }
     return switch (request.getChangeCase()) {
-      case ADD -> objection(request.getAdd());
+      case ADD -> validationError(request.getAdd());
       case REMOVE -> node(request.getRemove().getNode());
       case REPLACE -> {
         int leaving = request.getReplace().getNode();
-        AddMember newcomer = request.getReplace().getReplacement();
-        yield leaving == newcomer.getNode()
+        AddMember added = request.getReplace().getReplacement();
+        yield leaving == added.getNode()
             ? Optional.of("a node cannot replace itself; remove it and add it again")
-            : node(leaving).or(() -> objection(newcomer));
+            : node(leaving).or(() -> validationError(added));
       }
       case CHANGE_NOT_SET -> Optional.of("a change adds, removes or replaces a member");
     };
   }
 
-  private static Optional<String> objection(AddMember newcomer) {
-    return node(newcomer.getNode()).or(() -> address(newcomer.getAddress()));
+  private static Optional<String> validationError(AddMember added) {
+    return node(added.getNode()).or(() -> address(added.getAddress()));
   }
 
   private static Optional<String> node(int node) {
@@ -54,6 +54,6 @@ final class ChangeMembersCheck {
     } catch (IllegalArgumentException malformed) {
       // reported below
     }
-    return Optional.of("a newcomer's address is host:port");
+    return Optional.of("a new member's address must be host:port");
   }
 }

@@ -42,7 +42,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   private final Network network;
   private final Set<ClientStream> streams = ConcurrentHashMap.newKeySet();
 
-  /** Groups that say where the data is and who may use it. Not every client may change them. */
+  /** Groups that store the layout and access rules. Only privileged clients may change them. */
   private final Set<Integer> controlPlane;
 
   ClientService(Supplier<ClusterLayout> layout, NodeHandler node, Network network) {
@@ -115,9 +115,9 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (!admitted && !admit(batch)) {
         return;
       }
-      RequestBatch forTheGroups = refuseOthers(batch);
-      if (forTheGroups.getRequestsCount() > 0) {
-        node.submit(stream, forTheGroups);
+      RequestBatch accepted = refuseInvalid(batch);
+      if (accepted.getRequestsCount() > 0) {
+        node.submit(stream, accepted);
       }
     }
 
@@ -135,23 +135,23 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     }
 
     /** Refuses requests that are malformed or not for this client; returns the rest. */
-    private RequestBatch refuseOthers(RequestBatch batch) {
-      boolean allForGroups = true;
+    private RequestBatch refuseInvalid(RequestBatch batch) {
+      boolean allValid = true;
       for (Request request : batch.getRequestsList()) {
-        allForGroups &= objectionTo(request) == null;
+        allValid &= refusalReason(request) == null;
       }
-      if (allForGroups) {
+      if (allValid) {
         return batch;
       }
       RequestBatch.Builder rest = RequestBatch.newBuilder();
       for (Request request : batch.getRequestsList()) {
-        String objection = objectionTo(request);
-        if (objection == null) {
+        String reason = refusalReason(request);
+        if (reason == null) {
           rest.addRequests(request);
         } else {
           stream.reply(
               ReplyOutbox.refusal(
-                      Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_MALFORMED, objection)
+                      Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_MALFORMED, reason)
                   .setId(request.getId())
                   .build());
         }
@@ -160,7 +160,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       return rest.build();
     }
 
-    private @Nullable String objectionTo(Request request) {
+    private @Nullable String refusalReason(Request request) {
       if (request.getGroup() <= 0 || !(request.hasCommand() || request.hasQuery())) {
         return "a request names a group and holds a command or a query";
       }

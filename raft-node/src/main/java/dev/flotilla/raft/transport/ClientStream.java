@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Sends replies to one client. Any thread may reply; the stream's event loop batches the replies
  * and sends them as fast as the client reads (H54).
  *
- * <p>A reply counts against the {@link ReplyBudget} until the operating system has taken it. One
- * batch at a time is with gRPC, which is ready again when nothing of it is left.
+ * <p>A reply counts against the {@link ReplyBudget} until the operating system has taken it. gRPC
+ * gets one batch at a time and signals readiness once that batch is fully written.
  */
 final class ClientStream implements ClientChannel {
   private static final int MAX_BATCH_REPLIES = 1_024;
@@ -32,7 +32,7 @@ final class ClientStream implements ClientChannel {
   private volatile boolean ended;
   private volatile boolean finishing;
 
-  /** Bytes of the batch that gRPC has. Used by the event loop only. */
+  /** Size of the batch passed to gRPC. Used by the event loop only. */
   private long sendingBytes;
 
   /**
@@ -116,7 +116,7 @@ final class ClientStream implements ClientChannel {
     return REPLY_OVERHEAD_BYTES + reply.getResult().size();
   }
 
-  /** The call is over and gRPC holds nothing of it. Drops what was not sent. */
+  /** Called when the call has closed and gRPC has freed its buffers. Drops unsent replies. */
   void closed() {
     ended = true;
     account.close();

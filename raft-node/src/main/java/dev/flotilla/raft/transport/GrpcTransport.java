@@ -50,9 +50,9 @@ public final class GrpcTransport implements Transport {
   /**
    * @param messageBufferBytes queue per peer for Raft messages
    * @param bulkBufferBytes queue per peer for snapshots
-   * @param partingNanos how long a peer stays connected after it is no longer needed
+   * @param lingerNanos how long a peer stays connected after it is no longer needed
    */
-  public record Options(long messageBufferBytes, long bulkBufferBytes, long partingNanos) {
+  public record Options(long messageBufferBytes, long bulkBufferBytes, long lingerNanos) {
     public static final Options DEFAULT = new Options(16L << 20, 4L << 20, 2_000_000_000L);
 
     public Options {
@@ -157,7 +157,7 @@ public final class GrpcTransport implements Transport {
     } catch (IllegalArgumentException e) {
       // The peer can still dial this node.
       log.warn(
-          "node {}: nobody knows where node {} is: {}", handshake.self(), node, e.getMessage());
+          "node {}: no valid address for node {}: {}", handshake.self(), node, e.getMessage());
       return Optional.empty();
     }
   }
@@ -170,7 +170,7 @@ public final class GrpcTransport implements Transport {
     try {
       network
           .nextLoop()
-          .schedule(() -> disconnect(node), options.partingNanos, TimeUnit.NANOSECONDS);
+          .schedule(() -> disconnect(node), options.lingerNanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException networkClosed) {
       log.debug("node {}: the network is closed", handshake.self());
     }

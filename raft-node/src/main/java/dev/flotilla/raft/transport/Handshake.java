@@ -29,7 +29,7 @@ record Handshake(int self, long incarnation, String clusterId) {
         .build();
   }
 
-  /** Anybody may greet with anything, and the text goes into logs and answers. */
+  /** Sanitizes an untrusted cluster name for logs and error messages. */
   private static String clusterNamed(String name) {
     return CLUSTER_NAME.matcher(name).matches() ? "cluster '" + name + "'" : "no cluster";
   }
@@ -39,7 +39,7 @@ record Handshake(int self, long incarnation, String clusterId) {
    *
    * @param expected the node that must be at the other end
    */
-  Optional<String> objection(Hello hello, int expected) {
+  Optional<String> validationError(Hello hello, int expected) {
     if (!hello.getClusterId().equals(clusterId)) {
       return Optional.of(
           "node %d belongs to %s, node %d to cluster '%s'"

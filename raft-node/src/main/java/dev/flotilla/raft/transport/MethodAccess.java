@@ -31,10 +31,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides who may call which method of a node. With TLS the caller's certificate says who it is,
- * and a method that is not in the table is for nobody. Without TLS nothing proves who a caller is,
- * so only callers on this machine may change the node and its groups, unless the configuration
- * trusts the network.
+ * Authorizes calls to a node. With TLS the caller's certificate determines its role, and methods
+ * missing from the table are denied. Without TLS callers are unauthenticated, so only local callers
+ * may change the node and its groups, unless the configuration trusts the network.
  */
 final class MethodAccess implements ServerInterceptor {
   static final Map<String, Set<Role>> ROLES =
@@ -51,8 +50,8 @@ final class MethodAccess implements ServerInterceptor {
           row(AdminGrpc.getBeginMethod(), BALANCER, ADMIN));
 
   /**
-   * Begin is not one of them: it tells only nodes without data that their groups are new, and as
-   * the first election needs all of these, a false word harms no data.
+   * Methods restricted to local callers without TLS. Begin is exempt: it affects only nodes without
+   * data, and the first election needs all voters, so a bogus call cannot harm data.
    */
   private static final Set<String> CHANGES =
       Set.of(
@@ -77,7 +76,7 @@ final class MethodAccess implements ServerInterceptor {
     return Map.entry(method.getFullMethodName(), Set.of(roles));
   }
 
-  /** The other end of the call that is starting on this thread, for the audit log. */
+  /** The caller of the call that is starting on this thread, for the audit log. */
   static String caller() {
     Attributes call = CallAttributes.current();
     String address = String.valueOf(call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
@@ -90,15 +89,15 @@ final class MethodAccess implements ServerInterceptor {
     return CertificateIdentity.of(call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
   }
 
-  /** Whether the other end proves that it is this node. Without TLS everybody is believed. */
+  /** Whether the peer's certificate identifies it as this node. Always true without TLS. */
   static boolean isNode(Attributes call, String cluster, int node) {
     return call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
         || identities(call).contains(CertificateIdentity.node(cluster, node));
   }
 
   /**
-   * Whether the other end may change the group {@code meta}. Programs with a certificate of the
-   * role client may not: they could make themselves operators. Without TLS everybody may.
+   * Whether the caller may change the group {@code meta}. The role client may not, because it could
+   * grant itself operator rights. Always true without TLS.
    */
   static boolean mayConfigure(Attributes call, String cluster) {
     return call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
@@ -116,28 +115,28 @@ final class MethodAccess implements ServerInterceptor {
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     String method = call.getMethodDescriptor().getFullMethodName();
     @Nullable SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    Optional<String> objection =
+    Optional<String> denial =
         session == null
-            ? objectionToAddress(method, call.getAttributes())
-            : objectionTo(method, CertificateIdentity.of(session));
-    if (objection.isEmpty()) {
+            ? denialByAddress(method, call.getAttributes())
+            : denialByRole(method, CertificateIdentity.of(session));
+    if (denial.isEmpty()) {
       return next.startCall(call, headers);
     }
-    call.close(Status.PERMISSION_DENIED.withDescription(objection.get()), new Metadata());
+    call.close(Status.PERMISSION_DENIED.withDescription(denial.get()), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
-  private Optional<String> objectionToAddress(String method, Attributes call) {
+  private Optional<String> denialByAddress(String method, Attributes call) {
     @Nullable SocketAddress remote = call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     @Nullable SocketAddress local = call.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
     return CHANGES.contains(method) && !adminFromAnywhere && !LocalCaller.isLocal(remote, local)
         ? Optional.of(
-            "this node takes orders from its own machine only;"
+            "this node accepts admin commands from its own machine only;"
                 + " call from there, or set admin: any in its cluster file")
         : Optional.empty();
   }
 
-  private Optional<String> objectionTo(String method, List<CertificateIdentity> caller) {
+  private Optional<String> denialByRole(String method, List<CertificateIdentity> caller) {
     Set<Role> roles = ROLES.getOrDefault(method, Set.of());
     if (hasRole(caller, cluster, roles)) {
       return Optional.empty();

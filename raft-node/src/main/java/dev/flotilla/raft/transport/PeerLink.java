@@ -108,7 +108,7 @@ final class PeerLink<M extends MessageLite> {
   }
 
   /** Why a stream cannot be established; empty when it can. */
-  private synchronized Optional<Status> objectionTo(Incoming stream) {
+  private synchronized Optional<Status> refusalOf(Incoming stream) {
     if (closed) {
       return Optional.of(Status.UNAVAILABLE.withDescription("closing"));
     }
@@ -121,7 +121,7 @@ final class PeerLink<M extends MessageLite> {
   /**
    * Whether a dialed stream may greet. At the peer, its greeting would replace a working stream.
    * Once it has greeted, the peer may establish it at any time, so it counts in {@link
-   * #objectionTo}.
+   * #refusalOf}.
    */
   private synchronized boolean beginGreeting(Incoming stream) {
     if (closed || established != null || !stream.counted) {
@@ -132,9 +132,9 @@ final class PeerLink<M extends MessageLite> {
   }
 
   private synchronized Optional<Status> establish(Incoming incoming) {
-    Optional<Status> objection = objectionTo(incoming);
-    if (objection.isPresent()) {
-      return objection;
+    Optional<Status> error = refusalOf(incoming);
+    if (error.isPresent()) {
+      return error;
     }
     Incoming older = established;
     current = incoming.stream;
@@ -143,7 +143,7 @@ final class PeerLink<M extends MessageLite> {
     if (older != null) {
       older.stream.end(Status.ABORTED.withDescription("replaced by a newer stream"));
       // gRPC does not report the end of a stream that this node's server ended.
-      discount(older);
+      decrementOpen(older);
       onDown.run();
     }
     if (!lastProblem.isEmpty()) {
@@ -155,7 +155,7 @@ final class PeerLink<M extends MessageLite> {
     return Optional.empty();
   }
 
-  private synchronized void discount(Incoming stream) {
+  private synchronized void decrementOpen(Incoming stream) {
     if (stream.counted) {
       stream.counted = false;
       open--;
@@ -164,7 +164,7 @@ final class PeerLink<M extends MessageLite> {
 
   private synchronized void release(Incoming ended) {
     ended.stream.lost();
-    discount(ended);
+    decrementOpen(ended);
     if (awaitingAnswer == ended) {
       awaitingAnswer = null;
     }
@@ -276,21 +276,21 @@ final class PeerLink<M extends MessageLite> {
 
     private void firstMessage(M message) {
       Optional<Hello> hello = type.greetingIn(message);
-      String objection =
+      String error =
           hello
-              .map(said -> shared.handshake.objection(said, peer).orElse(""))
-              .orElse("node %d did not say who it is".formatted(peer));
-      if (!objection.isEmpty()) {
+              .map(received -> shared.handshake.validationError(received, peer).orElse(""))
+              .orElse("node %d sent no greeting".formatted(peer));
+      if (!error.isEmpty()) {
         refused = true;
         shared.stats.refused();
-        stream.end(Status.FAILED_PRECONDITION.withDescription(objection));
-        ended("refused: " + objection);
+        stream.end(Status.FAILED_PRECONDITION.withDescription(error));
+        ended("refused: " + error);
         return;
       }
-      Optional<Status> obstacle = objectionTo(this);
-      if (obstacle.isPresent()) {
+      Optional<Status> conflict = refusalOf(this);
+      if (conflict.isPresent()) {
         // Without a greeting in return, the peer does not treat the stream as established.
-        end(obstacle.get());
+        end(conflict.get());
         return;
       }
       greeted = true;

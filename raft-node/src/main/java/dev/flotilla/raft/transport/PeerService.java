@@ -28,16 +28,16 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public StreamObserver<MessageBatch> messages(StreamObserver<MessageBatch> outgoing) {
-    return new Unknown<>(new StreamType.Messages(), Peer::messages, outgoing);
+    return new UnidentifiedStream<>(new StreamType.Messages(), Peer::messages, outgoing);
   }
 
   @Override
   public StreamObserver<BulkMessage> bulk(StreamObserver<BulkMessage> outgoing) {
-    return new Unknown<>(new StreamType.Bulk(), Peer::bulk, outgoing);
+    return new UnidentifiedStream<>(new StreamType.Bulk(), Peer::bulk, outgoing);
   }
 
   /** Passes a stream's messages to the peer's link, once the first message has named the peer. */
-  private final class Unknown<M extends MessageLite> implements StreamObserver<M> {
+  private final class UnidentifiedStream<M extends MessageLite> implements StreamObserver<M> {
     private final StreamType<M> type;
     private final Function<Peer, PeerLink<M>> link;
     private final ServerCallStreamObserver<M> outgoing;
@@ -45,7 +45,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     private PeerLink<M>.@Nullable Incoming incoming;
     private boolean ended;
 
-    Unknown(StreamType<M> type, Function<Peer, PeerLink<M>> link, StreamObserver<M> outgoing) {
+    UnidentifiedStream(StreamType<M> type, Function<Peer, PeerLink<M>> link, StreamObserver<M> outgoing) {
       this.type = type;
       this.link = link;
       this.outgoing = (ServerCallStreamObserver<M>) outgoing;
@@ -73,7 +73,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       if (ended) {
         return;
       }
-      if (incoming == null && !introduce(message)) {
+      if (incoming == null && !identifyPeer(message)) {
         return;
       }
       if (incoming != null) {
@@ -81,27 +81,27 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       }
     }
 
-    private boolean introduce(M message) {
+    private boolean identifyPeer(M message) {
       int node = type.greetingIn(message).map(Hello::getNode).orElse(0);
-      boolean proven = node < 1 || MethodAccess.isNode(call, transport.clusterId(), node);
-      PeerLink<M>.Incoming taken =
-          proven ? transport.accept(node, link, network.currentLoop()) : null;
-      if (taken == null) {
+      boolean authenticated = node < 1 || MethodAccess.isNode(call, transport.clusterId(), node);
+      PeerLink<M>.Incoming accepted =
+          authenticated ? transport.accept(node, link, network.currentLoop()) : null;
+      if (accepted == null) {
         ended = true;
         outgoing.onError(
-            (proven
-                    ? whyNot(node)
+            (authenticated
+                    ? refusalStatus(node)
                     : Status.PERMISSION_DENIED.withDescription(
                         "the certificate is not that of node " + node))
                 .asRuntimeException());
         return false;
       }
-      incoming = taken;
-      taken.begin(outgoing, () -> {});
+      incoming = accepted;
+      accepted.begin(outgoing, () -> {});
       return true;
     }
 
-    private Status whyNot(int node) {
+    private Status refusalStatus(int node) {
       if (!transport.isStarted()) {
         return Status.UNAVAILABLE.withDescription(
             "node %d is starting".formatted(transport.self()));

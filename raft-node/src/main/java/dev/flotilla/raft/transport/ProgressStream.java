@@ -13,25 +13,25 @@ final class ProgressStream implements MemberChangeListener {
   private final ServerCallStreamObserver<ChangeMembersProgress> out;
 
   // Guarded by this.
-  private boolean over;
+  private boolean closed;
 
   ProgressStream(ServerCallStreamObserver<ChangeMembersProgress> out) {
     this.out = out;
     // With a handler, a message to a cancelled call is dropped instead of throwing.
-    out.setOnCancelHandler(this::left);
+    out.setOnCancelHandler(this::onCancel);
   }
 
-  private synchronized void left() {
-    over = true;
+  private synchronized void onCancel() {
+    closed = true;
   }
 
   @Override
   public synchronized void progress(ChangeMembersProgress progress) {
-    if (over) {
+    if (closed) {
       return;
     }
     if (MemberChangeListener.isEnd(progress)) {
-      over = true;
+      closed = true;
       out.onNext(progress);
       out.onCompleted();
     } else if (out.isReady()) {

@@ -23,12 +23,12 @@ record ServerIdentity(String cluster, int node) implements ClientInterceptor {
       public void start(Listener<A> listener, Metadata headers) {
         super.start(
             new SimpleForwardingClientCallListener<>(listener) {
-              private boolean other;
+              private boolean wrongNode;
 
               @Override
               public void onHeaders(Metadata answer) {
-                other = !MethodAccess.isNode(getAttributes(), cluster, node);
-                if (other) {
+                wrongNode = !MethodAccess.isNode(getAttributes(), cluster, node);
+                if (wrongNode) {
                   cancel("the certificate there is not that of node " + node, null);
                 } else {
                   super.onHeaders(answer);
@@ -37,7 +37,7 @@ record ServerIdentity(String cluster, int node) implements ClientInterceptor {
 
               @Override
               public void onMessage(A message) {
-                if (!other) {
+                if (!wrongNode) {
                   super.onMessage(message);
                 }
               }

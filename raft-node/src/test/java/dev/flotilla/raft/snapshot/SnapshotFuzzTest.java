@@ -73,11 +73,11 @@ final class SnapshotFuzzTest {
   void filesHaveNamesThatEveryFileSystemTakes() throws IOException {
     SnapshotFleet fleet = new SnapshotFleet(1);
     SnapshotManifest manifest = fleet.publish(fleet.node(1), 1, 100, SIZES).manifest();
-    assertThat(ManifestFile.objection(manifest, 1)).isEmpty();
+    assertThat(ManifestFile.validationError(manifest, 1)).isEmpty();
     for (String name : List.of("", ".", "..", "a/b", "a b", "\u0000", "\u00fc", "a".repeat(201))) {
       SnapshotManifest.Builder renamed = manifest.toBuilder();
       renamed.getFilesBuilder(0).setName(name);
-      assertThat(ManifestFile.objection(renamed.build(), 1)).as(name).isPresent();
+      assertThat(ManifestFile.validationError(renamed.build(), 1)).as(name).isPresent();
     }
   }
 

@@ -10,15 +10,15 @@ final class HandshakeTest {
 
   @Test
   void aRefusalQuotesNamesOnly() {
-    assertThat(objection("bank"))
+    assertThat(validationError("bank"))
         .isEqualTo("node 2 belongs to cluster 'bank', node 1 to cluster 'shop'");
-    assertThat(objection("x\n2026-01-01 ERROR forged"))
+    assertThat(validationError("x\n2026-01-01 ERROR forged"))
         .isEqualTo("node 2 belongs to no cluster, node 1 to cluster 'shop'");
-    assertThat(objection("x".repeat(1 << 20))).hasSizeLessThan(100);
+    assertThat(validationError("x".repeat(1 << 20))).hasSizeLessThan(100);
   }
 
-  private String objection(String cluster) {
+  private String validationError(String cluster) {
     Hello greeting = new Handshake(2, 9, cluster).greeting(1);
-    return handshake.objection(greeting, 2).orElseThrow();
+    return handshake.validationError(greeting, 2).orElseThrow();
   }
 }

@@ -44,7 +44,7 @@ final class ReadMutants {
             .in(Focus.LEASES)
             .edit(
                 "HeartbeatRounds",
-                "progress.ackedRoundSentNanos = sentNanos[(int) (answeredRound % REMEMBERED)];",
+                "progress.ackedRoundSentNanos = sentNanos[(int) (answeredRound % TRACKED_ROUNDS)];",
                 "progress.ackedRoundSentNanos = replica.nowNanos;"),
         Mutant.of("lease-kept-in-a-transfer", "H7", "a lease outlives a leadership transfer")
             .within(500)

@@ -65,8 +65,7 @@ final class ReplicationMutants {
             .in(Focus.TAILS)
             .edit(
                 "FollowerHandler",
-                "return true; // a repetition: it says nothing about what follows in our log, which"
-                    + " stays (H21)",
+                "return true; // duplicate: must not truncate the entries that follow (H21)",
                 "if (known == 0 || index - 1 <= Math.max(baseIndex,"
                     + " replica.commitment.index())) { return true; } known--; index--;"),
         Mutant.of(
