@@ -20,7 +20,7 @@ record BalancerAddress(String host, int port) {
     return host + ":" + port;
   }
 
-  /** For the help. */
+  /** Shown as the default value in the help text. */
   @Override
   public String toString() {
     return "http://" + authority();

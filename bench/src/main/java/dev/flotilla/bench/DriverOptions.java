@@ -24,7 +24,6 @@ import picocli.CommandLine.Spec;
 
 /** Which protocol to use, and the address. */
 final class DriverOptions {
-  /** The protocols. */
   enum ProtocolName {
     FORM,
     REST,
@@ -91,7 +90,7 @@ final class DriverOptions {
   }
 
   /**
-   * Finds the database.
+   * Creates the driver factory for the chosen protocol.
    *
    * @param threads event loops of the native client
    */

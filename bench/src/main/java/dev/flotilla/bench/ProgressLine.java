@@ -6,7 +6,7 @@ import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/** Progress as one line: rewritten in place on a terminal, a new one each time elsewhere. */
+/** Prints progress. Overwrites one line on a terminal; otherwise prints a line per update. */
 final class ProgressLine implements Consumer<LoadRun.Tick> {
   private final PrintWriter out;
   private final boolean terminal;
@@ -14,14 +14,14 @@ final class ProgressLine implements Consumer<LoadRun.Tick> {
   private int written;
 
   /**
-   * @param terminal whether a carriage return takes the cursor back
+   * @param terminal whether the output is a terminal
    */
   ProgressLine(PrintWriter out, boolean terminal) {
     this.out = out;
     this.terminal = terminal;
   }
 
-  /** What the lines from now on are about, such as the workload and the clients. */
+  /** Sets the label of the following lines, such as the workload and number of clients. */
   void begin(String what) {
     label = what;
   }
@@ -50,7 +50,7 @@ final class ProgressLine implements Consumer<LoadRun.Tick> {
     out.flush();
   }
 
-  /** Takes the line away, so that something else may be written in its place. */
+  /** Erases the progress line. */
   void clear() {
     if (written > 0) {
       out.print("\r" + " ".repeat(written) + "\r");

@@ -58,7 +58,6 @@ import tools.jackson.databind.json.JsonMapper;
     sortOptions = false,
     showDefaultValues = true)
 final class RunCommand implements Callable<Integer> {
-  /** How a result is printed. */
   private enum OutputFormat {
     TEXT,
     JSON

@@ -10,8 +10,8 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * A finished run. As JSON it is a format, described in docs/bench.md: members may be added, those
- * there are stay as they are.
+ * The results of a run. The JSON format is documented in docs/bench.md: fields may be added, but
+ * existing fields must not change.
  *
  * @param pace closed, fixed or poisson
  * @param rate operations due in a second; 0 in a closed loop
@@ -81,7 +81,7 @@ record RunReport(
           rounded((double) result.clientCpuNanos() / result.measuredNanos(), 100));
     }
 
-    /** Something was done, and nothing failed. */
+    /** Whether at least one operation succeeded and none failed. */
     boolean isClean() {
       return operations > 0 && failed == 0;
     }

@@ -3,12 +3,12 @@ package dev.flotilla.bench;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Rows as text for people: one line each, and more where there is more to say. */
+/** Formats results as a text table: one line per row, plus detail lines. */
 final class RunTable {
 
   private RunTable() {}
 
-  /** What was asked, and the columns' names. */
+  /** The run's settings and the column headers. */
   static String head(RunReport run) {
     return format(
         """

@@ -1,4 +1,4 @@
-/** The bench command: what it may be asked, and how its parts are put together. */
+/** The {@code flotilla bench} command: options and reports. */
 @NullMarked
 package dev.flotilla.bench;
 

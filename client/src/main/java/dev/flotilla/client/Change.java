@@ -1,6 +1,6 @@
 package dev.flotilla.client;
 
-/** What happened to a key. */
+/** A put or delete of a key. */
 public sealed interface Change {
   String key();
 

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A place in the queue for a lock or a leadership: a key {@code NAME/LEASE} for each who wants it,
- * and the oldest has it. The keys are those of etcd's clients, so that these queue here too.
+ * A place in the queue for a lock or an election. Each contender writes a key {@code NAME/LEASE},
+ * and the oldest key wins. etcd's clients use the same keys, so they share the queue.
  */
 final class Claim implements AutoCloseable {
   /** How often a waiter checks that its lease is alive. */
@@ -46,7 +46,7 @@ final class Claim implements AutoCloseable {
         .setSortTarget(RangeRequest.SortTarget.CREATE);
   }
 
-  /** Without the claims for {@code NAME/OTHER}, whose keys begin alike. */
+  /** Reads the queue. Skips claims for the lock {@code NAME/OTHER}, which has the same prefix. */
   private static List<KeyValue> read(KeyspaceCalls calls, String name, RangeRequest claims) {
     int begin = queue(name).size();
     return calls.range(claims).getKvsList().stream()
@@ -62,7 +62,7 @@ final class Claim implements AutoCloseable {
   /**
    * Waits until this process is the holder. If the lease ends while it waits, it queues again.
    *
-   * @return empty when it did not come in time; the place is given up then
+   * @return empty on timeout; the claim is then removed from the queue
    */
   static Optional<Claim> await(
       KeyspaceCalls calls, String name, String value, Duration ttl, Duration timeout) {
@@ -141,7 +141,7 @@ final class Claim implements AutoCloseable {
     }
   }
 
-  /** Who came first, in order of arrival, and this claim as the last one. */
+  /** The claims up to and including this one, oldest first. */
   private List<KeyValue> ahead(String name) {
     return read(
         calls, name, claims(name).setMaxCreateRevision(createRevision).setKeysOnly(true).build());

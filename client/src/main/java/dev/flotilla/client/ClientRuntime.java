@@ -284,7 +284,7 @@ final class ClientRuntime implements AutoCloseable {
       Thread.currentThread().interrupt();
       return unanswered.apply("interrupted while waiting for the answer");
     } catch (TimeoutException | ExecutionException e) {
-      // The router always answers by the deadline; this handles its bugs.
+      // The router always answers by the deadline, so only a bug leads here.
       return unanswered.apply("no answer came: " + e);
     }
   }

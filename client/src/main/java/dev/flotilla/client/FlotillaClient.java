@@ -104,8 +104,8 @@ public final class FlotillaClient implements AutoCloseable {
    * long stock = client.withIdentity("orders-7c1f0a52-9f1e", 4711).add("stock", -1);
    * }
    *
-   * @param name of the caller, unique in the cluster and secret: whoever knows it can use up its
-   *     numbers
+   * @param name of the caller, unique in the cluster and secret: another client with this name can
+   *     use up its sequence numbers
    * @param seq number of the write, 1 or more
    */
   public FlotillaClient withIdentity(String name, long seq) {
@@ -228,8 +228,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * All keys that begin with a prefix in their order, read page by page while the stream is
-   * consumed. See {@link Request#scan} for the guarantees of a scan over several pages.
+   * Streams all keys with a prefix in ascending order, fetching pages on demand. See {@link
+   * Request#scan} for the guarantees across pages.
    *
    * {@snippet :
    * List<String> users = client.scan("user:").map(StoredKey::text).toList();
@@ -259,8 +259,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Follows the changes of all keys that begin with a prefix, from now on. To know the keys as
-   * well, list them after this call: what changes meanwhile comes with a larger revision.
+   * Watches all keys with a prefix, starting now. To get the current keys too, scan after this
+   * call: a change made during the scan has a larger revision.
    *
    * {@snippet :
    * ShardedWatch watch = client.watch("user:");
@@ -274,7 +274,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Goes on with a watch that ended, in this process or another.
+   * Resumes an earlier watch, which may be from another process.
    *
    * {@snippet :
    * ShardedWatch first = client.watch("user:");
@@ -301,21 +301,21 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Carries out a request and waits for its result.
+   * Executes a request and waits for its result.
    *
    * {@snippet :
    * client.execute(Request.put("session:7", "alice").ttl(Duration.ofMinutes(30)));
    * }
    *
    * @throws NotAppliedException when the request had no effect
-   * @throws UnknownOutcomeException when that is unknown
+   * @throws UnknownOutcomeException when the request may have taken effect
    */
   public <T> T execute(Request<T> request) {
     return cluster.await(request, submit(request), options).orElseThrow();
   }
 
   /**
-   * Carries out a write if its condition holds, and waits for the result.
+   * Executes a write if its condition holds, and waits for the result.
    *
    * {@snippet :
    * boolean mine = client.execute(Request.put("lock", "me").ifAbsent()).isPresent();
@@ -323,7 +323,7 @@ public final class FlotillaClient implements AutoCloseable {
    *
    * @return empty when the condition did not hold and the write had no effect
    * @throws NotAppliedException when the write had no effect for another reason
-   * @throws UnknownOutcomeException when that is unknown
+   * @throws UnknownOutcomeException when the write may have taken effect
    */
   public <T> Optional<T> execute(Conditional<T> request) {
     Outcome<T> outcome = cluster.await(request, submit(request), options);
@@ -333,8 +333,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Carries out independent requests concurrently, in no particular order, and waits for all of
-   * them.
+   * Executes independent requests concurrently, in no particular order, and waits for all of them.
    *
    * {@snippet :
    * List<Outcome<WriteResult>> outcomes =
@@ -375,7 +374,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Carries out a request without waiting. The future always completes normally, by the deadline or
+   * Executes a request without waiting. The future always completes normally, by the deadline or
    * shortly after. Dependent stages run on the client's own threads and must not block; use the
    * {@code Async} methods for stages that do.
    *
@@ -416,7 +415,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * The keys for configuration, discovery, locks and elections.
+   * Returns the keyspace for configuration, service discovery, locks and elections.
    *
    * {@snippet :
    * Lock lock = client.keyspace().lock("jobs/nightly");

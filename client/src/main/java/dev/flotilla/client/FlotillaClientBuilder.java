@@ -74,7 +74,7 @@ public final class FlotillaClientBuilder {
 
   /**
    * Connects with TLS, which a cluster with certificates requires. {@code flotilla cert create
-   * client/NAME} makes the files. New ones are used without a new client.
+   * client/NAME} creates the files. The client reloads them when they change.
    *
    * {@snippet :
    * Path tls = Path.of("tls");

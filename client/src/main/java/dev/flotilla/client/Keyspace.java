@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The keys for configuration, discovery, locks and elections. They are few, ordered and can be
- * watched, and are not those that {@link FlotillaClient} reads and writes itself. etcd's clients
- * see the same keys at the balancer's port 2379.
+ * A small, ordered keyspace with history, for configuration, service discovery, locks and
+ * elections. It is separate from the sharded keys of {@link FlotillaClient#get} and {@link
+ * FlotillaClient#put}. etcd's clients see the same keys at the balancer's port 2379.
  *
  * {@snippet :
  * Keyspace keyspace = client.keyspace();
@@ -115,7 +115,7 @@ public final class Keyspace {
   }
 
   /**
-   * Follows the keys that begin with a prefix, from now on.
+   * Watches the keys with a prefix, starting now.
    *
    * {@snippet :
    * Watch watch = client.keyspace().watch("services/");
@@ -126,7 +126,7 @@ public final class Keyspace {
   }
 
   /**
-   * Follows the keys that begin with a prefix, from a revision on that may be in the past.
+   * Watches the keys with a prefix, starting at a revision that may be in the past.
    *
    * {@snippet :
    * Watch watch = client.keyspace().watch("services/", 4711);
@@ -138,13 +138,13 @@ public final class Keyspace {
   }
 
   /**
-   * Begins a lease for keys that shall not outlive this process.
+   * Creates a lease for keys that must not outlive this process.
    *
    * {@snippet :
    * Lease lease = client.keyspace().lease(Duration.ofSeconds(10));
    * }
    *
-   * @param ttl how long the cluster waits for a sign of life, in whole seconds; 2 s at least
+   * @param ttl how long the cluster waits for a renewal, in whole seconds; 2 s at least
    */
   public Lease lease(Duration ttl) {
     return Lease.grant(calls, ttl);
@@ -171,20 +171,20 @@ public final class Keyspace {
    * }
    *
    * @param timeout zero = take it only if it is free
-   * @return empty when others had it all the time
+   * @return empty when the lock was not acquired in time
    */
   public Optional<Lock> lock(String name, Duration timeout) {
     return Claim.await(calls, name, "", CLAIM_TTL, timeout).map(Lock::new);
   }
 
   /**
-   * Stands for an election and waits until it is won, for as long as it takes.
+   * Joins an election and waits without a time limit until this process is the leader.
    *
    * {@snippet :
    * Leadership leadership = client.keyspace().elect("scheduler", "10.0.0.7:9000");
    * }
    *
-   * @param value what others learn about the leader
+   * @param value published to other clients by {@link #leader}
    */
   public Leadership elect(String name, String value) {
     return Claim.await(calls, name, value, CLAIM_TTL, FOREVER).map(Leadership::new).orElseThrow();

@@ -25,14 +25,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * Requests to one ordered keyspace, or for the changes in any group. Blocking calls throw a {@link
- * FlotillaException}.
+ * Sends requests to one group: keyspace operations, and history reads for watches. Blocking calls
+ * throw a {@link FlotillaException}.
  */
 final class KeyspaceCalls {
   /** Pause after a request that failed at once. */
   private static final long RETRY_NANOS = 50_000_000L;
 
-  /** Groups of both kinds know it. */
+  /** Supported by both kv and mvcc groups. */
   private static final Query STATE =
       Query.newBuilder().setState(GetState.getDefaultInstance()).build();
 
@@ -56,8 +56,8 @@ final class KeyspaceCalls {
   }
 
   /**
-   * Whether a caller that has time left may try again; if so, lets a moment pass, as the cluster
-   * may refuse requests at once. An interrupt or the end of the client ends all waiting.
+   * Whether the failure is temporary. If so, pauses briefly to avoid a busy retry loop. Returns
+   * false when the thread is interrupted or the client is closed.
    */
   boolean mayRetry(FlotillaException failure) {
     boolean temporary =
@@ -99,7 +99,7 @@ final class KeyspaceCalls {
     return commit(TxnRequest.newBuilder().addSuccess(operation)).getRevision();
   }
 
-  /** Sees every write that was answered before. */
+  /** Reads all pages of a range, linearizably. */
   RangeResponse range(RangeRequest range) {
     RangePages pages = new RangePages(range);
     for (Optional<RangeRequest> next = Optional.of(pages.first()); next.isPresent(); ) {
@@ -109,7 +109,7 @@ final class KeyspaceCalls {
     return pages.response();
   }
 
-  /** The newest revision, which no write that was answered before exceeds. */
+  /** Reads the current revision, linearizably. */
   long revision() {
     return read(STATE, Consistency.LINEARIZABLE, 0, false, options).result().getRevision();
   }
@@ -120,7 +120,7 @@ final class KeyspaceCalls {
    * @return empty when there was no answer in time
    */
   Optional<MvccAnswer.Read> await(long minIndex, long timeoutNanos) {
-    // Its answer is small whatever has happened: many may wait at a time.
+    // Polls with the state query: its response is small, so many polls can wait at once.
     CallOptions limited =
         new CallOptions(Math.clamp(timeoutNanos, 1, options.timeoutNanos()), null);
     return attempt(() -> read(STATE, Consistency.STALE, minIndex, false, limited));

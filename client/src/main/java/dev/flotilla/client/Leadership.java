@@ -3,8 +3,8 @@ package dev.flotilla.client;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A won election. It is lost when the cluster hears nothing of this process for its time to live;
- * see {@link Lock} for what that means.
+ * Leadership won in an election. It is lost when its lease is not renewed in time; see {@link Lock}
+ * for the consequences.
  *
  * {@snippet :
  * try (Leadership leadership = client.keyspace().elect("scheduler", "10.0.0.7:9000")) {
@@ -20,7 +20,7 @@ public final class Leadership implements AutoCloseable {
   }
 
   /**
-   * Greater than the token of every leader before.
+   * The fencing token: greater than that of every previous leader.
    *
    * {@snippet :
    * long term = client.keyspace().elect("scheduler", "me").token();
@@ -31,7 +31,8 @@ public final class Leadership implements AutoCloseable {
   }
 
   /**
-   * Whether nobody else can lead. Turns false on this machine's clock, before another is elected.
+   * Whether this process is still the leader. Uses the local clock, and becomes false before
+   * another leader can be elected.
    *
    * {@snippet :
    * boolean leads = client.keyspace().elect("scheduler", "me").isHeld();

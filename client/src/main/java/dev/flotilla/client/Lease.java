@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Keeps keys of a {@link Keyspace} for as long as this process lives: they are deleted when it does
- * not renew the lease in time. The client renews it in the background until it is closed.
+ * Ties keys of a {@link Keyspace} to the lifetime of this process. The cluster deletes them when
+ * the lease expires. The client renews the lease in the background until it is closed.
  *
  * {@snippet :
  * try (Lease lease = client.keyspace().lease(Duration.ofSeconds(10))) {
@@ -27,7 +27,7 @@ public final class Lease implements AutoCloseable {
   private final long ttlNanos;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  /** The cluster ends the lease later than this, because its time begins later. */
+  /** Local expiry time. Measured from sending, so it is earlier than the cluster's. */
   private volatile long endNanos;
 
   private Lease(KeyspaceCalls calls, CommandResult granted, long sentNanos) {
@@ -82,8 +82,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Whether its keys certainly exist still. Becomes false on this machine's clock, before the
-   * cluster deletes them.
+   * Whether the lease is still valid. Uses the local clock, and becomes false before the cluster
+   * expires the lease.
    *
    * {@snippet :
    * boolean alive = client.keyspace().lease(Duration.ofSeconds(10)).isAlive();
@@ -106,8 +106,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Ends the lease and deletes its keys. When the cluster cannot be reached, they go when their
-   * time is over.
+   * Revokes the lease and deletes its keys. If the cluster is unreachable, the keys are deleted
+   * when the lease expires.
    *
    * {@snippet :
    * client.keyspace().lease(Duration.ofSeconds(10)).close();
@@ -121,7 +121,7 @@ public final class Lease implements AutoCloseable {
       try {
         calls.execute(Command.newBuilder().setRevokeLease(RevokeLease.newBuilder().setId(id)));
       } catch (FlotillaException e) {
-        // Nobody renews it any more, so it ends by itself.
+        // The lease is no longer renewed, so it will expire.
       }
     }
   }

@@ -3,9 +3,9 @@ package dev.flotilla.client;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lock that is held. It is lost when the cluster hears nothing of this process for the lock's
- * time to live, so long work must look at {@link #isHeld}, and what it writes to must refuse
- * smaller {@linkplain #token tokens} than it has seen.
+ * An acquired lock. It is lost when its lease is not renewed in time. Long-running work must
+ * therefore check {@link #isHeld}, and the protected resource must reject a {@linkplain #token
+ * fencing token} smaller than the largest it has seen.
  *
  * {@snippet :
  * try (Lock lock = client.keyspace().lock("jobs/nightly")) {
@@ -21,7 +21,7 @@ public final class Lock implements AutoCloseable {
   }
 
   /**
-   * Greater than the token of everybody who had the lock before.
+   * The fencing token: greater than that of every previous holder.
    *
    * {@snippet :
    * long token = client.keyspace().lock("jobs/nightly").token();
@@ -32,8 +32,9 @@ public final class Lock implements AutoCloseable {
   }
 
   /**
-   * Whether nobody else can have it. Turns false on this machine's clock, before another gets it.
-   * An operator who deletes its key or revokes its lease is noticed later or not at all.
+   * Whether this process still holds the lock. Uses the local clock, and becomes false before the
+   * lock expires. If an operator deletes the key or revokes the lease, this is detected late or
+   * never.
    *
    * {@snippet :
    * boolean mine = client.keyspace().lock("jobs/nightly").isHeld();
@@ -56,7 +57,7 @@ public final class Lock implements AutoCloseable {
   }
 
   /**
-   * Releases it.
+   * Releases the lock.
    *
    * {@snippet :
    * client.keyspace().lock("jobs/nightly").close();

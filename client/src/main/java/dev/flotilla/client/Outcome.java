@@ -61,7 +61,7 @@ public sealed interface Outcome<T> {
    * }
    *
    * @throws NotAppliedException when the request had no effect
-   * @throws UnknownOutcomeException when that is unknown
+   * @throws UnknownOutcomeException when the request may have taken effect
    */
   default T orElseThrow() {
     return switch (this) {
@@ -72,7 +72,7 @@ public sealed interface Outcome<T> {
   }
 
   /**
-   * The same outcome with another value.
+   * Transforms the value of an applied outcome.
    *
    * {@snippet :
    * Outcome<Long> revision = outcome.map(WriteResult::revision);

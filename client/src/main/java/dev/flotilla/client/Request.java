@@ -57,7 +57,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Reads a key of any bytes.
+   * Reads a binary key.
    *
    * {@snippet :
    * Optional<StoredValue> value = client.execute(Request.get(new byte[] {1, 2, 3}));
@@ -79,7 +79,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Sets a key to any bytes.
+   * Sets a key to a binary value.
    *
    * {@snippet :
    * WriteResult written = client.execute(Request.put("photo", new byte[] {1, 2, 3}));
@@ -90,7 +90,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Sets a key of any bytes to any bytes.
+   * Sets a binary key to a binary value.
    *
    * {@snippet :
    * WriteResult written = client.execute(Request.put(new byte[] {7}, new byte[] {1, 2, 3}));
@@ -112,7 +112,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Deletes a key of any bytes.
+   * Deletes a binary key.
    *
    * {@snippet :
    * boolean existed = client.execute(Request.delete(new byte[] {7})).existed();
@@ -136,7 +136,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Gives a key of any bytes a new time to live.
+   * Gives a binary key a new time to live.
    *
    * {@snippet :
    * client.execute(Request.touch(new byte[] {7}, Duration.ofMinutes(30)));
@@ -160,7 +160,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * The same for a key of any bytes.
+   * Like {@link #getAndTouch(String, Duration)}, for a binary key.
    *
    * {@snippet :
    * client.execute(Request.getAndTouch(new byte[] {7}, Duration.ofMinutes(30)));
@@ -172,9 +172,9 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Deletes a key and returns its last value, in one step; empty when it was absent. Of several
-   * callers one gets the value. Refused with {@link Outcome.Reason#INVALID} for a value of more
-   * than 16 KiB.
+   * Deletes a key and returns its last value, in one step; empty when it was absent. Only one of
+   * several concurrent callers gets the value. Refused with {@link Outcome.Reason#INVALID} for a
+   * value of more than 16 KiB.
    *
    * {@snippet :
    * Optional<StoredValue> invitation = client.execute(Request.getAndDelete("invitation:x7f"));
@@ -185,7 +185,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * The same for a key of any bytes.
+   * Like {@link #getAndDelete(String)}, for a binary key.
    *
    * {@snippet :
    * Optional<StoredValue> last = client.execute(Request.getAndDelete(new byte[] {7}));
@@ -196,8 +196,8 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Adds to a counter in one step. A counter is a whole number of 64 bits, stored as decimal text;
-   * an absent key counts from 0.
+   * Adds to a counter in one step. A counter is a 64-bit integer, stored as decimal text; an absent
+   * key counts from 0.
    *
    * {@snippet :
    * long visits = client.execute(Request.add("visits", 1)).sum();
@@ -208,7 +208,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Adds to a counter whose key is any bytes.
+   * Adds to a counter with a binary key.
    *
    * {@snippet :
    * long visits = client.execute(Request.add(new byte[] {7}, 1)).sum();
@@ -219,7 +219,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Lists keys that begin with a prefix in their order, one page at a time. A key that exists
+   * Lists keys that begin with a prefix in ascending order, one page at a time. A key that exists
    * during the whole scan is listed exactly once. The pages are not a snapshot of one moment.
    * {@link FlotillaClient#scan} reads all pages.
    *
@@ -321,8 +321,8 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * For imports: gives the key the revision that it had elsewhere, unless it has that or a larger
-     * one here. Later writes get larger ones.
+     * For imports: restores the key's original revision, unless its current revision is the same or
+     * larger. Later writes get larger revisions.
      *
      * {@snippet :
      * client.execute(Request.put("greeting", "hello").restoreRevision(4711));
@@ -501,7 +501,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Leaves out keys before this one, in the order of their bytes.
+     * Starts at this key, inclusive. Keys are compared bytewise.
      *
      * {@snippet :
      * KeyPage today = client.execute(Request.scan("log/").from("log/2026-12-20"));
@@ -516,7 +516,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Leaves out this key and those after it.
+     * Stops before this key.
      *
      * {@snippet :
      * KeyPage older = client.execute(Request.scan("log/").to("log/2026-12-20"));
@@ -530,7 +530,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * The most keys in a page: 1 to 1,000. By default 1,000.
+     * The maximum number of keys per page: 1 to 1,000. By default 1,000.
      *
      * {@snippet :
      * KeyPage page = client.execute(Request.scan("user:").limit(100));

@@ -18,9 +18,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the changes of keys: each change of a key once and in order, deletes and expiry included.
- * Changes of different keys may come in another order than they happened. Without {@link #close},
- * its polls end by themselves. Not thread-safe.
+ * Watches sharded keys. Delivers each change of a key once and in order, including deletes and
+ * expiry. Changes of different keys may be reordered. Closing is optional, because pending polls time
+ * out. Not thread-safe.
  *
  * {@snippet :
  * ShardedWatch watch = client.watch("user:");
@@ -32,16 +32,16 @@ import org.jspecify.annotations.Nullable;
  * }
  */
 public final class ShardedWatch implements AutoCloseable {
-  /** How long a group is polled when nobody calls {@link #next} any more. */
+  /** Limits how long a poll continues after the last call of {@link #next}. */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
   private static final class Part {
     final Watch watch;
 
-    /** The position after what was returned. */
+    /** The position after the last returned change. */
     long next;
 
-    /** Of the group's next changes; null = not asked for. */
+    /** The pending poll for the group's next changes; null = none. */
     @Nullable CompletableFuture<List<Change>> poll;
 
     Part(Watch watch) {
@@ -80,8 +80,8 @@ public final class ShardedWatch implements AutoCloseable {
   }
 
   /**
-   * Where {@link FlotillaClient#watch(String, String)} continues after the changes that were
-   * returned, also in another process.
+   * The position after the last returned change. Pass it to {@link FlotillaClient#watch(String,
+   * String)} to resume, in any process.
    *
    * {@snippet :
    * String position = client.watch("user:").position();
@@ -102,8 +102,8 @@ public final class ShardedWatch implements AutoCloseable {
    *
    * @return empty when none was seen in time
    * @throws NotAppliedException with the reason {@code INVALID} when changes since {@link
-   *     #position} are forgotten: begin a new watch, then list the keys. With {@code UNAVAILABLE}
-   *     when the thread is interrupted, or the watch or the client is closed
+   *     #position} have been compacted: start a new watch, then list the keys. With {@code
+   *     UNAVAILABLE} when the thread is interrupted, or the watch or the client is closed
    */
   public List<Change> next(Duration timeout) {
     if (polls.isShutdown()) {
@@ -122,7 +122,7 @@ public final class ShardedWatch implements AutoCloseable {
         Thread.currentThread().interrupt();
         throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while waiting");
       } catch (ExecutionException e) {
-        // Thrown again below, by the group that has failed.
+        // Rethrown below by take().
       }
       List<Change> changes = new ArrayList<>();
       for (Part part : parts.values()) {

@@ -35,16 +35,14 @@ public final class Watch {
   private final boolean sharded;
   private long revision;
 
-  /** Log index of the newest state that was read. Replicas that are behind it do not answer. */
+  /** Highest log index read so far. A replica must apply it before answering. */
   private long index;
 
   Watch(KeyspaceCalls calls, ByteString key, ByteString rangeEnd, long revision) {
     this(calls, key, rangeEnd, revision, false);
   }
 
-  /**
-   * Of the keys that one group of the sharded store has. Its changes tell the revision of the key.
-   */
+  /** Watches one group of the sharded store. Its changes carry per-key revisions. */
   static Watch ofShard(KeyspaceCalls calls, ByteString key, ByteString rangeEnd, long revision) {
     return new Watch(calls, key, rangeEnd, revision, true);
   }
@@ -59,8 +57,8 @@ public final class Watch {
   }
 
   /**
-   * The first revision that this watch has not returned yet. To go on later, also from another
-   * process, watch from there.
+   * The first revision that this watch has not returned yet. Start a new watch there to resume, in
+   * any process.
    *
    * {@snippet :
    * long next = client.keyspace().watch("services/").revision();
@@ -79,7 +77,7 @@ public final class Watch {
    *
    * @return empty when none was seen in time
    * @throws NotAppliedException with the reason {@code INVALID} when the history from {@link
-   *     #revision} on has been given up: list the keys and watch from there. With {@code
+   *     #revision} on has been compacted: list the keys and watch from there. With {@code
    *     UNAVAILABLE} when the thread is interrupted or the client is closed
    */
   public List<Change> next(Duration timeout) {
@@ -107,7 +105,7 @@ public final class Watch {
       }
       Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
       if (!left.isPositive()) {
-        return List.of(); // half of a revision is read again by the next call
+        return List.of(); // the next call rereads a partly read revision
       }
       if (upToDate) {
         Optional<MvccAnswer.Read> applied =

@@ -4,7 +4,7 @@
  * <ul>
  *   <li>{@link dev.flotilla.client.Request}: an operation with its options, such as a time to live
  *       or a condition.
- *   <li>{@link dev.flotilla.client.Outcome}: what became of it. Blocking calls throw a {@link
+ *   <li>{@link dev.flotilla.client.Outcome}: the result of a request. Blocking calls throw a {@link
  *       dev.flotilla.client.FlotillaException} instead.
  * </ul>
  *

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * The settings of a balancer.
  *
  * @param cluster one current member per group is enough; the balancer discovers the others
- * @param http its credentials are also for connections to nodes, and closed with the balancer
+ * @param http its credentials are also used for connections to nodes, and closed with the balancer
  * @param etcd the ports for etcd's clients, one for each namespace
  * @param access users and roles; null = those in the cluster
- * @param jwt whose JSON Web Tokens are accepted; null = nobody's
+ * @param jwt the trusted issuer of JSON Web Tokens; null = none
  * @param auditSink where lines of the audit log go
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
 public final class BalancerServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerServer.class);
 
-  /** Shorter than the three seconds after which the dashboard calls its data old. */
+  /** Shorter than the three seconds after which the dashboard marks its data as stale. */
   private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(2);
 
   private final WebServer web;
@@ -171,7 +171,7 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(server::close);
       closers.push(services::close); // before the server, because watches do not end by themselves
     }
-    // Before the server, because their streams do not end by themselves.
+    // Closed before the server, which would otherwise wait for their open streams.
     closers.push(watch::close);
     closers.push(feeds::close);
     watch.start();

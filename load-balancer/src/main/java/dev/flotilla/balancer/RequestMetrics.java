@@ -146,7 +146,7 @@ public final class RequestMetrics implements RouterEvents {
   public void finished(Op op, GroupAnswer answer, long durationNanos) {
     count(op, answer);
     Timer duration = durations.get(op);
-    if (duration != null && op != Op.MVCC_WATCH) { // that takes as long as nothing happens
+    if (duration != null && op != Op.MVCC_WATCH) { // a long poll's duration is not latency
       duration.record(durationNanos, TimeUnit.NANOSECONDS);
     }
   }
@@ -168,7 +168,7 @@ public final class RequestMetrics implements RouterEvents {
     }
   }
 
-  /** Whether the request waited for news, and nothing happened until its deadline. */
+  /** Whether a long poll timed out without changes, which is not a failure. */
   private static boolean isQuiet(Op op, KvAnswer.Failed answer) {
     return op == Op.MVCC_WATCH && answer.code() == FailureCode.TIMEOUT;
   }

@@ -16,8 +16,8 @@ import java.util.function.DoubleFunction;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The comparison in {@code benchmarks.md}, and its pictures. The rest of that page is written by
- * hand.
+ * Generates the comparison section of {@code benchmarks.md} and its charts. The rest of that page
+ * is written by hand.
  */
 final class BenchmarkPage {
 
@@ -29,7 +29,7 @@ final class BenchmarkPage {
   private final List<Integer> outstanding;
 
   /**
-   * @param systems in which the systems of the results are looked up
+   * @param systems all known systems; those without results are skipped
    */
   BenchmarkPage(Results results, List<SystemUnderTest> systems) {
     this.results = results;
@@ -41,10 +41,10 @@ final class BenchmarkPage {
   }
 
   /**
-   * Writes {@code benchmarks/*.svg} in the folder, and the comparison between its two marks in
+   * Writes {@code benchmarks/*.svg} in the folder, and the comparison between its two markers in
    * {@code benchmarks.md}.
    *
-   * @throws IOException also when the page is there without the marks
+   * @throws IOException also when the page exists but has no markers
    */
   void write(Path folder) throws IOException {
     Files.createDirectories(folder.resolve("benchmarks"));
@@ -109,7 +109,7 @@ final class BenchmarkPage {
     line(text, "client for one operation, in µs, with the most in flight.");
   }
 
-  /** A row for each shape of each system. */
+  /** One row per system and client type. */
   private void table(StringBuilder text, Work work) {
     List<String> heads = new ArrayList<>(List.of("system", "client"));
     outstanding.forEach(count -> heads.add("ops/s, " + count));
@@ -172,7 +172,7 @@ final class BenchmarkPage {
     }
   }
 
-  /** A bar for each row of the table: operations a second with the most in flight. */
+  /** One bar per table row: throughput at the highest concurrency. */
   private String picture(Work work) {
     List<String> labels = new ArrayList<>();
     List<Double> values = new ArrayList<>();
@@ -222,7 +222,7 @@ final class BenchmarkPage {
     return value < 999.5 ? digits(value, 3) : digits(value / 1e3, 3) + "k";
   }
 
-  /** With so many digits that mean something, but never without its whole part. */
+  /** Formats with this many significant digits, but always keeps the whole integer part. */
   static String digits(double value, int digits) {
     int whole = (int) Math.floor(Math.log10(Math.max(value, 0.1))) + 1;
     return String.format(Locale.ROOT, "%." + Math.max(0, digits - Math.max(whole, 0)) + "f", value);

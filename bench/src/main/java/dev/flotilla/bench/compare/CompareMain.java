@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code bench/compare/run}, after the building. */
+/** The program that {@code bench/compare/run} starts after the build. */
 @Command(
     name = "bench/compare/run",
     description = {
@@ -134,7 +134,7 @@ public final class CompareMain implements Callable<Integer> {
     return lost == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
   }
 
-  /** Of the systems that are wanted and can be measured here, by their names. */
+  /** The versions of the selected, installed systems, by name. */
   private Map<String, String> versions(Site site, PrintWriter log) throws InterruptedException {
     List<String> names = Systems.ALL.stream().map(SystemUnderTest::name).toList();
     if (!names.containsAll(only)) {
@@ -156,7 +156,7 @@ public final class CompareMain implements Callable<Integer> {
   }
 
   private Path folder() {
-    // Only figures of one run belong together, so what others see comes from a whole one.
+    // Only a complete run updates the docs, because results of different runs are not comparable.
     boolean whole = only.isEmpty() && !quick;
     return root.resolve(whole ? "docs" : "bench/compare/target/trial");
   }
@@ -182,7 +182,7 @@ public final class CompareMain implements Callable<Integer> {
         SERVER_HEAP);
   }
 
-  /** One line on what everything runs on. */
+  /** A one-line description of this machine. */
   private static String machine() throws IOException {
     String memory = field("/proc/meminfo", "MemTotal").replaceAll("[^0-9]", "");
     return "%d cores (%s), %d GiB of memory, Linux %s"

@@ -16,17 +16,17 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * All of a run. On disk a line with the head, then a line for each measurement as it comes, so that
- * a run that is broken off leaves what it has measured.
+ * The results of a run. The file has a header line, then one line appended per measurement, so an
+ * aborted run keeps its results.
  */
 public record Results(Head head, List<Entry> entries) {
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   /**
-   * What a run was.
+   * The run's environment and settings.
    *
-   * @param date on which it began, as in 2026-11-21
+   * @param date the start date, as in 2026-11-21
    * @param machine one line on processors and memory
    * @param java the JVM of every Java process
    * @param versions of the systems, by their names
@@ -35,10 +35,10 @@ public record Results(Head head, List<Entry> entries) {
       String date, String machine, String java, Map<String, String> versions, Settings settings) {}
 
   /**
-   * A measurement with its place in a run.
+   * One measurement of a system in a round.
    *
    * @param round from 1
-   * @param system by its name
+   * @param system the system's name
    */
   public record Entry(int round, String system, Measured measured) {}
 
@@ -55,7 +55,7 @@ public record Results(Head head, List<Entry> entries) {
   }
 
   /**
-   * @throws IOException when there is no such file or it holds something else
+   * @throws IOException when the file is missing or malformed
    */
   static Results read(Path path) throws IOException {
     List<String> lines = Files.readAllLines(path);

@@ -86,7 +86,7 @@ final class Suite implements AutoCloseable {
     }
   }
 
-  /** All cells of a trial, or nothing when it broke off. */
+  /** Runs one trial. Returns an empty list if it fails. */
   private List<Measured> trial(int round, SystemUnderTest system)
       throws IOException, InterruptedException {
     print("round %d of %d: %s", round, settings.rounds(), system.title());

@@ -9,10 +9,10 @@ import java.util.List;
 /**
  * One database, and the kinds of client it is measured with.
  *
- * @param name by which results and options know it
- * @param title for people
- * @param what how it is set up, for the page
- * @param remark a paragraph for the page on what must be known to read its figures; may be empty
+ * @param name identifier in results and options
+ * @param title display name
+ * @param what description of the setup, for the page
+ * @param remark caveats about the results, for the page; may be empty
  * @param drivers class name of its {@code SystemDrivers}; only the client process loads it
  */
 public record SystemUnderTest(
@@ -25,14 +25,14 @@ public record SystemUnderTest(
     List<Shape> shapes) {
 
   /**
-   * One kind of client.
+   * One client type.
    *
-   * @param name as the drivers know it
-   * @param title for people
+   * @param name identifier passed to the drivers
+   * @param title display name
    */
   public record Shape(String name, String title) {}
 
-  /** What is measured in each of its trials. */
+  /** The benchmark cases of each trial. */
   List<Cell> cells(List<Integer> outstanding) {
     List<Cell> cells = new ArrayList<>();
     for (Shape shape : shapes) {

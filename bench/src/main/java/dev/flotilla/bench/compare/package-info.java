@@ -1,8 +1,7 @@
 /**
- * Flotilla beside the databases that a user would pick instead, on one machine, in turns. {@code
- * bench/compare/run} builds what is needed and starts {@code CompareMain}, which starts the
- * systems' servers ({@code server}) and a client process ({@code client}), stores what was measured
- * and writes the page.
+ * Compares Flotilla with similar databases on one machine, one at a time. {@code bench/compare/run}
+ * builds the systems and starts {@code CompareMain}, which starts the systems' servers ({@code
+ * server}) and a client process ({@code client}), stores the results and writes the page.
  */
 @NullMarked
 package dev.flotilla.bench.compare;

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A driver over a client that calls back on threads of its own. Answers are queued for the thread
- * that polls, which is woken once for all that came meanwhile.
+ * Adapts a callback-based client to {@link Driver}. Answers are queued for the polling thread,
+ * which is woken once per batch.
  */
 public final class CallbackDriver implements Driver {
 
@@ -16,8 +16,8 @@ public final class CallbackDriver implements Driver {
   public interface Client extends AutoCloseable {
 
     /**
-     * Starts the operation and does not wait for it. The answer must be given exactly once, from
-     * any thread; a client that hears nothing gives the operation up after a while.
+     * Starts the operation without blocking. Must call back exactly once, from any thread, with a
+     * failure on timeout.
      */
     void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> answer);
 
@@ -62,7 +62,7 @@ public final class CallbackDriver implements Driver {
         });
   }
 
-  /** A scan's callback changes its source, which only the polling thread may use. */
+  /** Defers a scan's callback to the polling thread, which owns the state that it changes. */
   private LoadOperation endingInPoll(LoadOperation.Scan scan) {
     return new LoadOperation.Scan(
         scan.key(),
@@ -75,13 +75,13 @@ public final class CallbackDriver implements Driver {
   public void poll(long maxWaitNanos, Listener listener) {
     if (answered.isEmpty()) {
       waiting = Thread.currentThread();
-      // Looked at again after saying so: an answer that came in between has seen nobody to wake.
+      // Checks again after setting "waiting", to avoid a lost wake-up.
       if (answered.isEmpty()) {
         LockSupport.parkNanos(this, maxWaitNanos);
       }
       waiting = null;
     }
-    // At most one for each connection: what comes meanwhile is the next poll's.
+    // Bounded, so that answers that keep arriving cannot prolong this poll.
     for (int i = 0; i < outstanding.length; i++) {
       Answered next = answered.poll();
       if (next == null) {

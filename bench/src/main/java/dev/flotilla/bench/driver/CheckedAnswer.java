@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an operation ended, after its answer was compared with what it must be.
+ * The result of an operation, validated against the expected answer.
  *
  * @param group the Raft group that answered; 0 when the driver does not know
  * @param revision of the key, as read or as written; 0 when the driver does not know
@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record CheckedAnswer(int group, long revision, @Nullable OperationFailure failure) {
 
-  /** A success of which nothing more is known. */
+  /** A success without group or revision. */
   public static final CheckedAnswer OK = new CheckedAnswer(0, 0, null);
 
   public static CheckedAnswer failed(String code, OperationFailure.Effect effect, String sample) {
     return new CheckedAnswer(0, 0, new OperationFailure(code, effect, sample));
   }
 
-  /** Answered, but not as it must be answered. */
+  /** The answer differs from the expected one. */
   public static CheckedAnswer mismatch(String sample) {
     return failed("MISMATCH", OperationFailure.Effect.WRONG, sample);
   }

@@ -3,11 +3,11 @@ package dev.flotilla.bench.driver;
 import java.io.IOException;
 
 /**
- * One way to reach a database, with a fixed number of connections. Each stands for a client and has
- * at most one operation outstanding. A driver belongs to the thread that opened it.
+ * A fixed number of connections to a database. Each simulates one client with at most one operation
+ * in flight. Only the thread that opened a driver may use it.
  *
- * <p>{@link #submit} does not wait and {@link #poll} collects, so closed loops (submit when the
- * last answer is in) and open ones (submit when it is time) drive it alike.
+ * <p>{@link #submit} does not wait and {@link #poll} collects answers, so both closed loops (submit
+ * when the last answer is in) and open ones (submit when it is time) can use it.
  */
 public interface Driver extends AutoCloseable {
 
@@ -26,22 +26,22 @@ public interface Driver extends AutoCloseable {
   int connections();
 
   /**
-   * Starts the operation. A connection that is gone is made anew.
+   * Starts the operation, reconnecting if necessary.
    *
    * @throws IllegalStateException when the connection has an operation outstanding
    */
   void submit(int connection, LoadOperation operation);
 
   /**
-   * Delivers the answers that are in; waits for the first of them at most so long. May return early
-   * and without any.
+   * Delivers the available answers, waiting up to {@code maxWaitNanos} for the first. May return
+   * early without any.
    *
    * @throws IOException when the driver as a whole is broken; a broken connection is a failed
    *     operation
    */
   void poll(long maxWaitNanos, Listener listener) throws IOException;
 
-  /** Connections made again after a fault or because the server closed them. */
+  /** The number of reconnects after errors or server-side closes. */
   default long reconnects() {
     return 0;
   }

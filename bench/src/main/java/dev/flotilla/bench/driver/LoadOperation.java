@@ -15,7 +15,6 @@ public sealed interface LoadOperation {
   /** Latencies are reported per kind. */
   enum Kind {
     READ,
-    /** Sets. */
     WRITE,
     /** A read-modify-write; its latency covers both requests. */
     MODIFY,
@@ -61,13 +60,13 @@ public sealed interface LoadOperation {
   }
 
   /**
-   * Lists some keys, without their values. Not every driver can.
+   * Lists some keys, without their values. Some drivers do not support it.
    *
    * @param key the prefix of the keys to list
-   * @param limit most keys to list
+   * @param limit maximum number of keys
    * @param cursor where an earlier list ended; empty = from the beginning
-   * @param onEnd told where this one ended, null when there are no more keys; called by the thread
-   *     that polls, before the operation succeeds
+   * @param onEnd receives the next cursor, or null when there are no more keys; called by the
+   *     thread that polls, before the operation succeeds
    */
   record Scan(byte[] key, int limit, String cursor, Consumer<@Nullable String> onEnd)
       implements LoadOperation {}

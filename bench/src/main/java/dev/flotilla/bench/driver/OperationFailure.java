@@ -5,17 +5,17 @@ package dev.flotilla.bench.driver;
  *
  * @param code short and from a small set, so that failures can be counted by it: an error code of
  *     the database, {@code HTTP_502}, {@code CONNECTION}, {@code CLIENT_TIMEOUT}, {@code MISMATCH}
- * @param sample one line of what was seen, cut to a readable length
+ * @param sample the response or error text, truncated
  */
 public record OperationFailure(String code, Effect effect, String sample) {
 
-  /** What is known about the operation. */
+  /** The outcome of the failed operation. */
   public enum Effect {
     /** Refused; had no effect. */
     NOT_APPLIED,
     /** May or may not have happened. */
     UNKNOWN,
-    /** Answered, but with a wrong value or in a wrong shape. */
+    /** Answered, but with a wrong value or format. */
     WRONG
   }
 
@@ -28,10 +28,7 @@ public record OperationFailure(String code, Effect effect, String sample) {
     }
   }
 
-  /**
-   * A conditional write lost the race against another. The database is right to say so, which is
-   * why conflicts are counted apart.
-   */
+  /** A conditional write lost a race. This is correct behaviour, so it is counted separately. */
   public static OperationFailure conflict(String sample) {
     return new OperationFailure(CONFLICT, Effect.NOT_APPLIED, sample);
   }

@@ -1,7 +1,6 @@
 /**
- * What a load generator needs of a database: operations, drivers that carry them out, answers that
- * were checked. Depends on the JDK alone, because clients of other databases implement it beside
- * libraries of their own.
+ * The load generator's interface to a database: operations, drivers and checked answers. Depends
+ * only on the JDK, to avoid conflicts with other databases' client libraries.
  */
 @NullMarked
 package dev.flotilla.bench.driver;

@@ -15,7 +15,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** One writer and many watchers of one prefix. A change ends when the last watcher has it. */
+/** Measures the time from a write until all watchers of its prefix have received the event. */
 public final class FanOut implements Measurement, AutoCloseable {
   private static final ByteString KEY = ByteString.copyFromUtf8("bench-watched/key");
   private static final ByteString PREFIX = ByteString.copyFromUtf8("bench-watched/");
@@ -85,7 +85,7 @@ public final class FanOut implements Measurement, AutoCloseable {
 
     @Override
     public void onError(Throwable failure) {
-      // The writer misses its events and says so.
+      // awaitAll() times out and reports the missing events.
     }
 
     @Override

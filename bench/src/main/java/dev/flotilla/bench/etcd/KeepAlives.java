@@ -23,7 +23,7 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
-/** Renews many leases in turn, as their owners' clients do, with some requests in flight. */
+/** Measures lease renewals: renews many leases round-robin, with several requests in flight. */
 public final class KeepAlives implements Measurement, AutoCloseable {
   private static final int IN_FLIGHT = 64;
   private static final int TTL_SECONDS = 600;
@@ -125,7 +125,7 @@ public final class KeepAlives implements Measurement, AutoCloseable {
 
     @Override
     public void onCompleted() {
-      // The command ended the stream.
+      // Expected after close().
     }
   }
 }

@@ -2,10 +2,10 @@ package dev.flotilla.bench.etcd;
 
 import org.HdrHistogram.Histogram;
 
-/** Something that is repeated and timed. */
+/** An operation that is repeated and timed. */
 public interface Measurement {
   /**
-   * Repeats it for so long. Returns the latencies in nanoseconds.
+   * Repeats the operation for the given duration. Returns the latencies in nanoseconds.
    *
    * @throws IllegalStateException if the server refuses or does not answer
    */

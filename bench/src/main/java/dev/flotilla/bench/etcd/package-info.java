@@ -1,4 +1,4 @@
-/** Measurements of what only etcd's API has: watches and leases. */
+/** Benchmarks of watches and leases in etcd's API. */
 @NullMarked
 package dev.flotilla.bench.etcd;
 

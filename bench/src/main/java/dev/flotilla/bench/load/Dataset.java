@@ -9,19 +9,19 @@ import java.util.BitSet;
 import java.util.SplittableRandom;
 
 /**
- * The keys of a run by number ({@code bench-0000000} and so on), their values, and which of them
- * are there. Safe for several threads.
+ * Generates numbered keys ({@code bench-0000000} and so on) and their values, and tracks which keys
+ * exist. Thread-safe.
  *
  * <p>A value begins with its key's number, so that a read can tell whether it got the value of
  * another key. Letters and digits cut from a random pool follow: storage cannot compress them much,
  * and neither URLs nor JSON need escapes.
  */
 public final class Dataset {
-  /** Most keys at first. */
+  /** Maximum number of initial keys. */
   public static final int MAX_LOADED = 10_000_000;
 
   private static final int TAG_DIGITS = 8;
-  // What has a number of so many digits. Inserts beyond overwrite the last key.
+  // The limit of eight-digit numbers. Further inserts overwrite the last key.
   private static final int MAX_KEYS = 100_000_000;
   private static final byte[] ALPHABET =
       "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_".getBytes(US_ASCII);
@@ -60,20 +60,17 @@ public final class Dataset {
     return prefix;
   }
 
-  /** How many keys there were at first, numbered from 0. */
+  /** The number of initial keys, numbered from 0. */
   int loaded() {
     return loaded;
   }
 
-  /**
-   * Keys with numbers below this can be read: they and all before them are acknowledged, so that a
-   * read of the latest keys never asks for one that may still be missing.
-   */
+  /** All keys numbered below this have been acknowledged, so reads must find them. */
   int readable() {
     return readable;
   }
 
-  /** The number of a new key, to be acknowledged one day. */
+  /** Allocates the number of a new key. Call {@link #acknowledge} once it is written. */
   synchronized int claim() {
     return next < MAX_KEYS ? next++ : MAX_KEYS - 1;
   }
@@ -109,7 +106,7 @@ public final class Dataset {
     return value;
   }
 
-  /** Digits that find no room are left out. */
+  /** Digits beyond the end of the array are dropped. */
   private static void putDigits(byte[] into, int from, int digits, int number) {
     int rest = number;
     for (int i = from + digits - 1; i >= from; i--, rest /= 10) {

@@ -2,13 +2,13 @@ package dev.flotilla.bench.load;
 
 import java.util.SplittableRandom;
 
-/** How often each key is asked for, named as YCSB names it. */
+/** Key access distributions, named as in YCSB. */
 public enum Distribution {
   /** Every key equally often. */
   UNIFORM,
-  /** A few keys very often, and those spread over the whole range. */
+  /** A few hot keys, spread over the whole range. */
   ZIPFIAN,
-  /** The newest keys most often, by the same law. */
+  /** Zipfian, with the newest keys as the hottest. */
   LATEST;
 
   private static final long ZIPFIAN_ITEMS = 10_000_000_000L;

@@ -12,16 +12,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Drives the connections of one driver, each standing for a client that carries out what the source
- * gives it.
+ * Sends operations from a source over the connections of one driver. Each connection simulates one
+ * client.
  *
- * <p>In a closed loop a client asks again as soon as it has its answer, and latency counts from
- * sending. Such a loop slows down with the database, so its tail says nothing of requests that
- * would have come in a stall. In an open loop operations are due at their times; one that finds no
- * free client waits in a backlog, and its latency counts from when it was due. So a stall of a
- * second is seen by all operations that fell due meanwhile, and not only by those that were under
- * way when it began: the error known as coordinated omission (G. Tene, "How not to measure
- * latency", 2013).
+ * <p>In a closed loop a client sends the next request as soon as it has its answer, and latency
+ * counts from sending. Such a loop slows down with the database, so its tail latency omits the
+ * requests that a stall prevented. In an open loop operations follow a schedule; one that finds no
+ * free client waits in a backlog, and its latency counts from when it was due. A stall therefore
+ * affects every operation scheduled during it. This avoids coordinated omission (G. Tene, "How not
+ * to measure latency", 2013).
  */
 final class LoadLoop implements Driver.Listener {
   private static final long POLL_NANOS = 100_000_000L;
@@ -38,19 +37,19 @@ final class LoadLoop implements Driver.Listener {
   private int busy;
   private boolean exhausted;
 
-  // Of an open loop: connections without an operation, and due times that wait for one.
+  // Open loop only: idle connections, and the scheduled times of waiting operations.
   private final Deque<Integer> free = new ArrayDeque<>();
   private final Deque<Long> backlog = new ArrayDeque<>();
-  // Kept as a fraction and counted from the beginning, so that rounding does not change the rate.
+  // Nanoseconds since the start. A double, so that rounding does not change the rate.
   private double nextDue;
   private long beganNanos;
 
   /**
    * @param nanoTime a monotonic clock in nanoseconds
-   * @param stopped once true nothing begins any more, and what is outstanding may finish
+   * @param stopped once true, no operation starts; those in flight finish
    * @param pace of this loop alone
-   * @param offsetNanos when the first operation of an open loop is due; loops that share a rate
-   *     take turns by it
+   * @param offsetNanos when the first operation of an open loop is due; staggers loops that share a
+   *     rate
    */
   LoadLoop(
       Driver driver,
@@ -73,8 +72,8 @@ final class LoadLoop implements Driver.Listener {
   }
 
   /**
-   * Runs until stopped or the source is at its end, and every outstanding operation answered. The
-   * driver gives each operation up after a while, so this does not last longer than that.
+   * Runs until stopped or the source is exhausted, then waits for the operations in flight. The
+   * driver's timeout bounds that wait.
    */
   void run() throws IOException {
     beganNanos = nanoTime.getAsLong();
@@ -95,7 +94,7 @@ final class LoadLoop implements Driver.Listener {
     return exhausted || stopped.getAsBoolean();
   }
 
-  /** Returns how long it is until the next operation is due. */
+  /** Starts or queues all due operations. Returns the nanoseconds until the next one. */
   private long startWhatIsDue() {
     long elapsed = nanoTime.getAsLong() - beganNanos;
     while (nextDue <= elapsed && !exhausted) {

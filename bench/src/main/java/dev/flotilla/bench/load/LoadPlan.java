@@ -3,12 +3,12 @@ package dev.flotilla.bench.load;
 import dev.flotilla.bench.driver.Driver;
 
 /**
- * What to run. Times in nanoseconds.
+ * The parameters of a load run. Times in nanoseconds.
  *
- * @param connections of all threads together, each standing for a client
+ * @param connections simulated clients, over all threads
  * @param threads one can keep a two-core database busy
- * @param seed of the times that an open loop draws
- * @param warmupNanos how long it runs unmeasured
+ * @param seed for the arrival times of an open loop
+ * @param warmupNanos duration of the unmeasured warm-up
  */
 public record LoadPlan(
     Driver.Factory drivers,

@@ -3,13 +3,13 @@ package dev.flotilla.bench.load;
 import java.util.List;
 
 /**
- * What the measured phase gave.
+ * The results of the measurement phase.
  *
- * @param measuredNanos how long it really was
+ * @param measuredNanos actual duration
  * @param perSecond successes in each second of the phase
- * @param reconnects connections made again, over the whole run
- * @param clientCpuNanos processor time that this whole process took: its loops, the threads of its
- *     clients, compiling and collecting
+ * @param reconnects counted over the whole run
+ * @param clientCpuNanos CPU time of this whole process, including JIT compilation and garbage
+ *     collection
  */
 public record LoadResult(
     long measuredNanos, Stats stats, List<Long> perSecond, long reconnects, long clientCpuNanos) {}

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs plans: warms up, measures. The loops go through both without a pause, so that the first
- * measured second is like the others; only what is collected after the warm-up counts.
+ * Runs a plan: warm-up, then measurement. The load does not pause between the phases, so the first
+ * measured second is in steady state.
  */
 public final class LoadRun {
   private static final long TICK_NANOS = 1_000_000_000L;
@@ -36,14 +36,14 @@ public final class LoadRun {
   public enum Phase {
     /** Every key is written once. */
     LOAD,
-    /** The workload runs, and nothing of it counts. */
+    /** The workload runs, but its results are discarded. */
     WARM_UP,
     /** The workload runs and is measured. */
     MEASURE
   }
 
   /**
-   * How a run goes, told about once a second.
+   * A progress report, sent about once a second.
    *
    * @param elapsedNanos since the phase began
    * @param intervalNanos since the last tick
@@ -65,7 +65,7 @@ public final class LoadRun {
   /**
    * Runs a source to its end, usually {@link OperationSource#everyKey}.
    *
-   * @throws IOException when a driver breaks, or the source is not at its end in time
+   * @throws IOException when a driver fails, or on timeout
    */
   public void load(Driver.Factory drivers, int threads, OperationSource.Factory source)
       throws IOException, InterruptedException {
@@ -107,10 +107,10 @@ public final class LoadRun {
   }
 
   /**
-   * Collects second by second until the time is over or the loops are done. A measurement with too
-   * few answers to mean anything goes on until it has enough, for a limited time.
+   * Collects statistics every second until the phase ends or the loops finish. A measurement with
+   * too few answers is extended for a limited time.
    *
-   * @return successes a second in each of them
+   * @return the throughput of each interval, in successes per second
    */
   private List<Long> follow(Loops loops, Phase phase, long lengthNanos, Stats total)
       throws IOException, InterruptedException {
@@ -141,7 +141,7 @@ public final class LoadRun {
     return perSecond;
   }
 
-  /** 0 where the system does not tell. */
+  /** 0 if the platform does not report it. */
   private static long processCpuNanos() {
     return ManagementFactory.getOperatingSystemMXBean()
             instanceof com.sun.management.OperatingSystemMXBean system
@@ -175,7 +175,7 @@ public final class LoadRun {
     private void drive(LoadPlan plan, int thread, Stats own) {
       int count = plan.threads();
       Pace pace = plan.pace();
-      // The first threads take what does not divide evenly.
+      // The first threads get the remainder.
       int connections = (plan.connections() + count - 1 - thread) / count;
       try (Driver driver = plan.drivers().open(connections)) {
         opened.countDown();
@@ -191,7 +191,7 @@ public final class LoadRun {
             .run();
         reconnects.addAndGet(driver.reconnects());
       } catch (IOException | RuntimeException e) {
-        stopped = true; // and the others with it
+        stopped = true; // stops the other loops too
         while (opened.getCount() > 0) {
           opened.countDown();
         }
@@ -200,10 +200,10 @@ public final class LoadRun {
     }
 
     /**
-     * Waits until all loops are at their end, at most so long.
+     * Waits for all loops to finish.
      *
-     * @return whether they are
-     * @throws IOException when one broke
+     * @return false on timeout
+     * @throws IOException when a loop failed
      */
     boolean awaitDone(long nanos) throws IOException, InterruptedException {
       try {
@@ -216,7 +216,7 @@ public final class LoadRun {
       }
     }
 
-    /** What is outstanding is answered or given up by its driver. */
+    /** Stops the loops and waits until operations in flight complete or time out. */
     @Override
     public void close() {
       stopped = true;

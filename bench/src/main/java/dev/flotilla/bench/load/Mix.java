@@ -3,9 +3,9 @@ package dev.flotilla.bench.load;
 import java.util.Locale;
 
 /**
- * What share of the operations is of which kind, and which keys they are about when nobody says
- * otherwise. A to F are the core workloads of YCSB (Cooper, Silberstein, Tam, Ramakrishnan and
- * Sears, "Benchmarking cloud serving systems with YCSB", SoCC 2010).
+ * A workload: the proportion of each operation type, and the default key distribution. A to F are
+ * the core workloads of YCSB (Cooper, Silberstein, Tam, Ramakrishnan and Sears, "Benchmarking cloud
+ * serving systems with YCSB", SoCC 2010).
  */
 public enum Mix {
   A(Distribution.ZIPFIAN, 50, 50, 0, 0),
@@ -31,7 +31,7 @@ public enum Mix {
   private final int inserts;
   private final int scans;
 
-  /** Shares in percent; the rest reads a key and writes it. */
+  /** Shares in percent; the remainder is read-modify-write. */
   Mix(Distribution distribution, int reads, int updates, int inserts, int scans) {
     this.distribution = distribution;
     this.reads = reads;
@@ -40,7 +40,7 @@ public enum Mix {
     this.scans = scans;
   }
 
-  /** As it is named on the command line. */
+  /** The name on the command line. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -57,7 +57,7 @@ public enum Mix {
     return reads + updates + inserts + scans < 100;
   }
 
-  /** Whether it asks for keys that must be there. */
+  /** Whether the workload reads keys, which must be loaded first. */
   public boolean needsKeys() {
     return updates + inserts < 100;
   }

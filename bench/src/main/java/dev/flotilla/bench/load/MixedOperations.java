@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Operations of several kinds in the shares of a {@link Mix}. */
+/** Generates operations in the proportions of a {@link Mix}. */
 final class MixedOperations implements OperationSource {
   /** YCSB's longest scan. */
   static final int MAX_SCAN_KEYS = 100;
@@ -23,8 +23,8 @@ final class MixedOperations implements OperationSource {
   private final Distribution.Chooser chooser;
   private final boolean latest;
 
-  // Only the database can say where a key stands in its order, so scans begin where earlier ones
-  // ended. The first entry, which stays, is the beginning.
+  // Cursors returned by earlier scans. Cursors are opaque, so new scans start from these. Entry 0
+  // is always the start of the key range.
   private final List<String> scanStarts = new ArrayList<>(List.of(""));
 
   // By connection: the key that its operation inserts, and the key it reads in order to modify it.
@@ -65,7 +65,7 @@ final class MixedOperations implements OperationSource {
     };
   }
 
-  /** More keys would move the hot ones of a scrambled law, so that one keeps to those loaded. */
+  /** Only LATEST includes inserted keys: a growing count would change ZIPFIAN's hot keys. */
   private int choose() {
     return chooser.next(latest ? data.readable() : data.loaded());
   }
@@ -87,7 +87,7 @@ final class MixedOperations implements OperationSource {
     modifying.remove(connection);
     Integer inserted = inserting.remove(connection);
     if (inserted != null) {
-      // It may be there or not. Until it certainly is, nothing after it can be read.
+      // Retried, because later keys become readable only after this insert is acknowledged.
       again.add(inserted);
     }
   }

@@ -6,9 +6,9 @@ import java.util.Deque;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** What one thread's clients do; used by that thread only. */
+/** Generates the operations of one thread. Not thread-safe. */
 public interface OperationSource {
-  /** Makes the source of each thread, which draws from a random stream of its own. */
+  /** Creates one source per thread, each with its own random generator. */
   @FunctionalInterface
   interface Factory {
     /**
@@ -21,7 +21,7 @@ public interface OperationSource {
   /**
    * The next operation, or null when there are no more.
    *
-   * @param connection that has nothing outstanding
+   * @param connection an idle connection
    */
   @Nullable LoadOperation next(int connection);
 
@@ -29,21 +29,20 @@ public interface OperationSource {
    * The operation succeeded.
    *
    * @param revision of the key; 0 when the driver does not know
-   * @return what the same client does next as a part of the same thing; null when it is done
+   * @return the follow-up step, such as the write of a read-modify-write; null = none
    */
   default @Nullable LoadOperation succeeded(int connection, long revision) {
     return null;
   }
 
-  /** The operation did not succeed. */
   default void failed(int connection, LoadOperation operation) {}
 
-  /** Operations in the shares of a mix, for all threads and runs against the same database. */
+  /** Operations in the proportions of a mix, for all threads and runs against the same database. */
   static Factory mixed(Mix mix, Distribution distribution, Dataset data, long seed) {
     return (thread, _) -> new MixedOperations(mix, distribution, data, stream(seed, thread));
   }
 
-  /** Sets every key once, each thread its share; a failed set is offered again. */
+  /** Writes every key once, divided among the threads. Failed writes are retried. */
   static Factory everyKey(Dataset data, long seed) {
     return (thread, threads) -> {
       SplittableRandom random = stream(seed, thread);

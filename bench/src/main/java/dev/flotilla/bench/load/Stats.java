@@ -8,20 +8,20 @@ import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
 /**
- * What was done in some time. Safe for several threads: a loop writes to one that is emptied once a
- * second, so its lock is hardly ever contended.
+ * Counters and latencies for a period. Thread-safe. Each loop has its own instance, drained once a
+ * second, so the lock is rarely contended.
  */
 public final class Stats {
   private static final int MAX_GROUPS = 1_024;
   private static final long MAX_LATENCY_NANOS = 60_000_000_000L;
 
-  /** Codes beyond so many are counted together: the map stays small whatever the server says. */
+  /** Further error codes are counted as OTHERS, to bound the map. */
   private static final int MAX_CODES = 64;
 
   /**
    * Failures with the same code.
    *
-   * @param first of them
+   * @param first the first such failure
    */
   public record Failures(long count, OperationFailure first) {}
 
@@ -48,7 +48,7 @@ public final class Stats {
     groups[group >= 0 && group < MAX_GROUPS ? group : 0]++;
   }
 
-  /** A conditional write that lost the race is right to fail, so it is counted apart. */
+  /** Counts a failure. Conflicts of conditional writes are expected and counted separately. */
   public synchronized void failed(OperationFailure failure) {
     if (failure.isConflict()) {
       conflicts++;
@@ -66,7 +66,7 @@ public final class Stats {
   }
 
   /**
-   * An operation of an open loop fell due.
+   * Counts a scheduled operation of an open loop.
    *
    * @param isStarted whether there was a client or a place in the backlog for it
    */
@@ -79,7 +79,7 @@ public final class Stats {
     waiting = operations;
   }
 
-  /** Moves everything from there to here; only what is waiting stays there too. */
+  /** Adds the other instance's statistics to this one and resets them, except {@code waiting}. */
   synchronized void take(Stats other) {
     synchronized (other) {
       other.latencies.forEach((kind, more) -> {
@@ -111,7 +111,7 @@ public final class Stats {
     return all;
   }
 
-  /** The same for each kind there was any of. */
+  /** Latencies in nanoseconds for each kind that occurred. */
   public synchronized Map<LoadOperation.Kind, Histogram> latenciesByKind() {
     return new EnumMap<>(latencies);
   }
@@ -120,7 +120,7 @@ public final class Stats {
     return latencies.values().stream().mapToLong(Histogram::getTotalCount).sum();
   }
 
-  /** Without groups that had none; 0 = group not known. */
+  /** Omits groups without successes. Group 0 = unknown. */
   public synchronized Map<Integer, Long> successesByGroup() {
     Map<Integer, Long> result = new TreeMap<>();
     for (int group = 0; group < MAX_GROUPS; group++) {
@@ -145,12 +145,12 @@ public final class Stats {
     return conflicts;
   }
 
-  /** Operations of open loops that fell due. */
+  /** Operations scheduled by open loops. */
   public synchronized long due() {
     return due;
   }
 
-  /** Of those, how many found the backlog full. */
+  /** Scheduled operations dropped because the backlog was full. */
   public synchronized long notStarted() {
     return notStarted;
   }

@@ -3,11 +3,11 @@ package dev.flotilla.bench.load;
 import java.util.SplittableRandom;
 
 /**
- * Numbers from 0 up, of which i is drawn in proportion to {@code 1 / (i + 1)^0.99}: the skew of
- * YCSB. By rejection-inversion, which is exact, takes constant time and needs no sums (Hörmann and
- * Derflinger, "Rejection-inversion to generate variates from monotone discrete distributions",
+ * Draws each integer i from 0 with a probability proportional to {@code 1 / (i + 1)^0.99}: the skew
+ * of YCSB. Uses rejection-inversion, which is exact, takes constant time and needs no sums (Hörmann
+ * and Derflinger, "Rejection-inversion to generate variates from monotone discrete distributions",
  * 1996): a point under the curve {@code x^-0.99} is drawn, and rounded to a number if it lies in
- * the part of the area that is the number's own.
+ * that number's acceptance region.
  */
 final class Zipfian {
   private static final double THETA = 0.99;
@@ -22,7 +22,7 @@ final class Zipfian {
    * @param count how many numbers there are, 1 or more
    */
   long next(long count) {
-    // All of the first number's area counts, so the curve begins where it has an area of 1.
+    // The first number gets an area of exactly 1, so it is never rejected.
     double begin = areaUpTo(1.5) - 1;
     double end = areaUpTo(count + 0.5);
     while (true) {

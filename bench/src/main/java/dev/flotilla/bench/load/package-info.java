@@ -1,7 +1,4 @@
-/**
- * Loops that turn a source of operations into load on a driver, what they record, and the phases of
- * a run: warm-up, measurement.
- */
+/** Load generation: workloads, open and closed loops, run phases and statistics. */
 @NullMarked
 package dev.flotilla.bench.load;
 

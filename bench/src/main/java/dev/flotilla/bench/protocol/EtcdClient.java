@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** etcd's KV service: unary calls over some channels; a connection always uses the same one. */
+/** Sends unary calls to etcd's KV service. Each connection has a fixed channel. */
 public final class EtcdClient implements CallbackDriver.Client {
   private final List<ManagedChannel> channels;
   private final long timeoutNanos;
@@ -39,7 +39,7 @@ public final class EtcdClient implements CallbackDriver.Client {
     this.timeoutNanos = timeoutNanos;
     channels =
         IntStream.range(0, count)
-            // Answers are only queued, so no thread is needed between them and the event loop.
+            // Callbacks only enqueue, so they can run on the event loop.
             .<ManagedChannel>mapToObj(
                 _ -> NettyChannelBuilder.forAddress(server).usePlaintext().directExecutor().build())
             .toList();
@@ -83,7 +83,7 @@ public final class EtcdClient implements CallbackDriver.Client {
 
   private static RangeRequest range(ByteString prefix, LoadOperation.Scan scan) {
     byte[] end = scan.key().clone();
-    end[end.length - 1]++; // prefixes of a run are text, whose last byte has a successor
+    end[end.length - 1]++; // cannot overflow: UTF-8 text has no 0xFF byte
     return RangeRequest.newBuilder()
         .setKey(scan.cursor().isEmpty() ? prefix : ByteString.copyFromUtf8(scan.cursor()))
         .setRangeEnd(ByteString.copyFrom(end))
@@ -134,7 +134,7 @@ public final class EtcdClient implements CallbackDriver.Client {
     if (count > scan.limit() || answer.getMore() && count < scan.limit()) {
       return CheckedAnswer.mismatch(count + " keys");
     }
-    // The least key after the last one.
+    // The cursor is the smallest key after the last one returned.
     scan.onEnd()
         .accept(answer.getMore() ? answer.getKvs(count - 1).getKey().toStringUtf8() + '\0' : null);
     return CheckedAnswer.OK;

@@ -11,7 +11,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** etcd's JSON gateway: puts and reads. Bytes travel in Base64, which is also Jackson's form. */
+/** etcd's JSON gateway: puts and reads. Bytes are base64, Jackson's default. */
 public final class EtcdJsonProtocol extends HttpProtocol {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 

@@ -69,8 +69,8 @@ public final class FormProtocol extends HttpProtocol {
   }
 
   /**
-   * The value that was found; null when there is none. One without escapes is cut out, because
-   * parsing costs more than everything else here.
+   * The value from the response; null when the key is absent. A value without escapes is copied
+   * directly, because JSON parsing would dominate the client's cost.
    */
   private static byte @Nullable [] value(HttpAnswer answer) {
     byte[] body = answer.body();

@@ -11,7 +11,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * An answer over HTTP, read as a balancer means it.
+ * An HTTP response, with accessors for the balancer's headers and JSON fields.
  *
  * @param header finds a header's value by its name; null when it is missing
  */
@@ -19,7 +19,7 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final String PRESENT = "1|";
 
-  /** The JSON of a form's answer, and of a refusal by either interface. */
+  /** The JSON fields of form responses and of errors from both APIs. */
   private record Body(
       @Nullable String response,
       @JsonAlias("error_code") @Nullable String code,
@@ -50,7 +50,7 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
     return number;
   }
 
-  /** Of the key; 0 when not told or absent. */
+  /** The key's revision; 0 when the header is missing or the key is absent. */
   long revision() {
     String text = header.apply("X-Flotilla-Revision");
     return text == null ? 0 : Long.parseLong(text);
@@ -68,7 +68,7 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
         : null;
   }
 
-  /** A refusal. Only an answer that says so is known to have had no effect. */
+  /** Converts an error response. The outcome is unknown unless the body says not_applied. */
   CheckedAnswer refused() {
     Body json = json();
     return CheckedAnswer.failed(

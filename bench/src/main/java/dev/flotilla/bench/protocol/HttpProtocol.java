@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all HTTP/1.1 interfaces have in common. The client shares its processors with what it
- * measures, so a request is one copy into the buffer that is sent.
+ * Base class of the HTTP/1.1 protocols. Writes requests directly into the send buffer, to save
+ * processor time that the client shares with the servers.
  */
 public abstract class HttpProtocol implements Protocol<HttpAnswer> {
   private static final int MAX_BODY_BYTES = 8 << 20;
@@ -39,11 +39,11 @@ public abstract class HttpProtocol implements Protocol<HttpAnswer> {
     this.host = " HTTP/1.1\r\nHost: " + authority + "\r\n";
   }
 
-  /** Bytes as they stand in a form or a path. Those of a run need no escapes. */
+  /** Percent-encodes bytes for a form or path. Generated keys and values need no encoding. */
   static byte[] escaped(byte[] bytes) {
     for (byte each : bytes) {
       if (!Character.isLetterOrDigit(each) && each != '-' && each != '_') {
-        // Paths take a plus sign as it is, so a space has its longer escape everywhere.
+        // %20 works in both forms and paths; a plus sign is literal in paths.
         return URLEncoder.encode(new String(bytes, UTF_8), UTF_8)
             .replace("+", "%20")
             .getBytes(ISO_8859_1);
@@ -75,7 +75,7 @@ public abstract class HttpProtocol implements Protocol<HttpAnswer> {
     return !"close".equalsIgnoreCase(answer.header().apply("Connection"));
   }
 
-  /** Puts the parts of an answer together. */
+  /** Aggregates the parts of a response. */
   private static final class Collector extends MessageToMessageDecoder<HttpObject> {
     private final ByteBuf body = Unpooled.buffer(256, MAX_BODY_BYTES);
     private @Nullable HttpResponse head;

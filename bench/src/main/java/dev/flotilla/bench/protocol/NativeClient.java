@@ -17,10 +17,10 @@ import dev.flotilla.client.routing.NodeConnections;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The client that applications use, shared by all connections of a driver or one for each. */
+/** Sends operations through the Java client's router, either shared or one per connection. */
 final class NativeClient implements CallbackDriver.Client {
 
-  /** A client as a program has it: an identity, and streams to the nodes. */
+  /** One router, with its own identity and streams to the nodes. */
   record Member(KvService database, NodeConnections streams) {}
 
   private final List<Member> members;

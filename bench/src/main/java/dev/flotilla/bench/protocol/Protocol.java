@@ -6,14 +6,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelPipeline;
 
 /**
- * How operations are sent and answers checked. Without state of its own.
+ * Encodes operations and checks answers. Stateless.
  *
  * @param <M> an answer as the decoder delivers it
  */
 public interface Protocol<M> {
   /**
-   * Adds what turns bytes into {@code M}. It throws a {@code DecoderException} for what is no
-   * answer.
+   * Adds the handlers that decode {@code M}. They throw {@code DecoderException} on invalid input.
    */
   void addDecoder(ChannelPipeline pipeline);
 

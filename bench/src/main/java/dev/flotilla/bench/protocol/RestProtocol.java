@@ -91,7 +91,7 @@ public final class RestProtocol extends HttpProtocol {
         return answer.succeeded();
       }
     } catch (JacksonException e) {
-      // Not a list at all, which is as wrong as a wrong one.
+      // Invalid JSON counts as a mismatch.
     }
     return CheckedAnswer.mismatch(answer.text());
   }

@@ -48,8 +48,7 @@ public final class SocketDriver<M> implements Driver {
   private record Answered(int connection, LoadOperation operation, CheckedAnswer answer) {}
 
   /**
-   * @param timeoutNanos an operation without an answer for so long is given up; its outcome is
-   *     unknown
+   * @param timeoutNanos per operation; after a timeout the outcome is unknown
    */
   public SocketDriver(
       InetSocketAddress server, int connections, Protocol<M> protocol, long timeoutNanos) {
@@ -94,7 +93,7 @@ public final class SocketDriver<M> implements Driver {
         connection.checkDeadline(now);
       }
     }
-    // Those that are there now: a listener may submit, which may fail at once.
+    // Only the answers queued so far: a listener may submit an operation that fails at once.
     for (int i = answered.size(); i > 0; i--) {
       Answered next = answered.remove();
       listener.answered(next.connection, next.operation, next.answer);
@@ -115,7 +114,7 @@ public final class SocketDriver<M> implements Driver {
     }
   }
 
-  /** One client: its channel, made when it is first needed, and the request on it. */
+  /** One client: a lazily opened channel and its current request. */
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final int number;
     private @Nullable Channel channel;
@@ -123,14 +122,14 @@ public final class SocketDriver<M> implements Driver {
     private long deadlineNanos;
     private int connects;
 
-    // Channels in a row that brought no answer: the next one waits, twice as long each time.
+    // Consecutive connection attempts without an answer. Each doubles the reconnect delay.
     private int failedAttempts;
 
     Connection(int number) {
       this.number = number;
     }
 
-    /** It handles each of its channels in turn. */
+    /** This handler is reused for the new channel after a reconnect. */
     @Override
     public boolean isSharable() {
       return true;
@@ -238,9 +237,9 @@ public final class SocketDriver<M> implements Driver {
 
     void checkDeadline(long now) {
       if (operation != null && now - deadlineNanos >= 0) {
-        // A request that never left cannot have had an effect.
+        // A request that was never sent cannot have had an effect.
         Effect effect = channel == null ? Effect.NOT_APPLIED : Effect.UNKNOWN;
-        // A late answer on this connection would be taken for the next request's.
+        // A late answer on this connection would be mistaken for the next request's.
         disconnect();
         fail("CLIENT_TIMEOUT", effect, "no answer in time");
       }

@@ -1,7 +1,7 @@
 /**
- * Request-and-answer protocols over TCP connections, one operation at a time on each: the two HTTP
- * interfaces of a balancer, and what comparisons need. Netty's event loop runs on the thread that
- * polls, so that no answer changes threads on its way.
+ * Request-response protocols over TCP connections, one operation at a time on each: the two HTTP
+ * interfaces of a balancer, and the protocols of compared systems. Netty's event loop runs on the
+ * thread that polls, which avoids thread switches.
  */
 @NullMarked
 package dev.flotilla.bench.protocol;

@@ -139,7 +139,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
         .forEach(deletes -> client.executeAll(deletes).forEach(Outcome::orElseThrow));
   }
 
-  /** Object's own text is a hash code, which different keys share and equal keys may not. */
+  /** Rejects the default {@code toString()}: its hash code does not identify a key. */
   private String keyOf(Object key) {
     String text = key.toString();
     if (text.startsWith(key.getClass().getName() + "@")) {

@@ -193,7 +193,7 @@ final class ClusterJoin {
     return group.since(since(group));
   }
 
-  /** When the group began to take writes, or stopped. */
+  /** When the group last became available or unavailable for writes. */
   private long since(Group group) {
     Group last = before.group(group.id()).orElse(null);
     if (last != null && last.takesWrites() == group.takesWrites()) {
@@ -208,7 +208,7 @@ final class ClusterJoin {
             .mapToLong(ClusterJoin::leaderlessMillis)
             .min()
             .orElse(0);
-    // A member that led does not count the time of its own leadership.
+    // A former leader's "time since leader contact" includes the time it was leader.
     return Math.max(last == null ? 0 : before.atMillis(), atMillis - leaderlessMillis);
   }
 
@@ -322,7 +322,7 @@ final class ClusterJoin {
         node.name() + (node.answers() ? " answers again" : " does not answer"));
   }
 
-  /** A group that stopped to take writes, or takes them again. */
+  /** The event for a change in the group's write availability, if any. */
   private Optional<ClusterEvent> availability(Group last, Group now) {
     if (last.hasQuorum() && !now.hasQuorum()) {
       Severity severity = now.isMeta() ? Severity.WARN : Severity.BAD;

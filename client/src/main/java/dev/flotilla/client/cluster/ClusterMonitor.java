@@ -21,11 +21,11 @@ import java.util.stream.Stream;
 
 /**
  * Requests the status of all nodes of a cluster, including nodes that the answers name. Has no
- * timer: the caller decides how often to look. Keeps the last view, which supplies the last known
- * status of silent nodes. Thread-safe.
+ * timer: the caller decides how often to poll. Keeps the last view, which supplies the last known
+ * status of unreachable nodes. Thread-safe.
  */
 public final class ClusterMonitor {
-  /** Limit of nodes queried in one look. */
+  /** Maximum number of nodes per poll. */
   static final int MAX_NODES = 256;
 
   private final ClusterAdmin admin;
@@ -39,7 +39,7 @@ public final class ClusterMonitor {
   private ClusterView last = ClusterView.EMPTY;
 
   /**
-   * @param timeout of one look in total
+   * @param timeout for one poll of all nodes
    * @param stateHash whether replicas compute their state hash, which reads the whole state
    */
   public ClusterMonitor(
@@ -48,7 +48,7 @@ public final class ClusterMonitor {
   }
 
   /**
-   * @param names by id, for nodes that have never answered with their own
+   * @param names fallback names by id, for nodes that have never answered
    */
   public ClusterMonitor(
       ClusterAdmin admin,

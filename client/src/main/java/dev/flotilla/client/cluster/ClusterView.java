@@ -48,12 +48,12 @@ public record ClusterView(
     return new ClusterJoin(before, atMillis, known, answers, ClusterJoin.NAMES_BY_ID).view();
   }
 
-  /** What is wrong, and what to do about it. */
+  /** The cluster's problems and their remedies. */
   public Diagnosis diagnosis() {
     return Diagnosis.of(this);
   }
 
-  /** This view with one group only; null = with all. */
+  /** Restricts this view to one group; null keeps all groups. */
   public ClusterView only(@Nullable String group) {
     return group == null
         ? this
@@ -76,9 +76,9 @@ public record ClusterView(
   /**
    * A node.
    *
-   * @param id 0 = a silent address that no other node lists
+   * @param id 0 = an unreachable address that no other node lists
    * @param address {@code host:port} of its gRPC server; empty when unknown
-   * @param sinceMillis wall clock when it began to answer, or stopped
+   * @param sinceMillis wall-clock time of the last change of {@code answers}
    * @param problem why it does not answer; empty when it does
    * @param status its last answer; all fields are 0 or empty before the first
    */
@@ -94,12 +94,11 @@ public record ClusterView(
   /**
    * A Raft group.
    *
-   * @param kind {@code KV} when only nodes named the group: they do not know
+   * @param kind defaults to {@code KV} for a group known only from node status, which has no kind
    * @param slots how many it owns; 0 when unknown
    * @param leader the reachable leader of the newest term; null = none
    * @param term the newest known
-   * @param sinceMillis wall clock when the group began to take writes, or stopped, as far as is
-   *     known
+   * @param sinceMillis estimated wall-clock time of the last change in write availability
    * @param changing whether a change of members is in progress
    * @param members ascending by node
    * @param others replicas that are not members, or not yet; ascending by node
@@ -121,7 +120,7 @@ public record ClusterView(
       others = List.copyOf(others);
     }
 
-    /** Whether this is the control plane's own group, without which data is served. */
+    /** Whether this is the control-plane group. Data requests do not depend on it. */
     boolean isMeta() {
       return GroupView.isMeta(name, kind);
     }
@@ -196,12 +195,10 @@ public record ClusterView(
       boolean leaving,
       @Nullable Long lag,
       @Nullable Long sinceContactMillis) {
-    /** Longer than the time in which a leader gives up when it hears no majority. */
+    /** Longer than the time after which a leader without a quorum steps down. */
     private static final long HEARD_MILLIS = 2_000;
 
-    /**
-     * Whether only this process cannot reach the node: the group's leader still gets its answers.
-     */
+    /** Whether the node is unreachable from here but still responds to the group's leader. */
     boolean isHeardByLeader() {
       return state == State.UNREACHABLE
           && lag != null

@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What is wrong with a cluster, and what to do about it: the sentences that the command line, the
- * balancer's readiness and the dashboard show. A pure function of a {@link ClusterView}.
+ * A cluster's problems and their remedies, as shown by the command line, the readiness probe and
+ * the dashboard. A pure function of a {@link ClusterView}.
  *
  * @param findings the most severe first; empty when all is well
  * @param lostShare share of all keys, from 0 to 1, whose group takes no writes; 0 when the groups'
@@ -32,7 +32,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   static final long SLOW_FSYNC_MICROS = 100_000;
 
-  /** An election takes less, unless something prevents it. */
+  /** An election that takes longer is considered stuck. */
   static final long ELECTION_MILLIS = 5_000;
 
   private static final long RECENT_MILLIS = 5_000;
@@ -66,7 +66,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     private final ClusterView view;
     private final List<Finding> findings = new ArrayList<>();
 
-    /** Nodes that a finding about a group already tells to start. */
+    /** Stopped nodes already mentioned in a finding about a group. */
     private final Set<Integer> named = new HashSet<>();
 
     Examination(ClusterView view) {
@@ -113,7 +113,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       return "Every group takes writes" + (findings.isEmpty() ? " and all members answer." : ".");
     }
 
-    /** A group that takes no writes. */
+    /** Explains why a group accepts no writes. */
     private void examine(Group group) {
       int lacking = group.lackingForQuorum();
       Member leader = group.leader();
@@ -226,7 +226,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (groups.isEmpty() || named.contains(node.id())) {
         return;
       }
-      // A node that has just died was heard a moment ago.
+      // Right after a crash, the leader's last contact with the node is still recent.
       boolean isRecent =
           node.status().getNode() != 0 && view.atMillis() - node.sinceMillis() < RECENT_MILLIS;
       if (!isRecent && groups.stream().anyMatch(group -> isHeard(group, node))) {
@@ -257,7 +257,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               silentSince(node, groups)));
     }
 
-    /** When a leader heard the node last, if that is longer ago than the first look at it. */
+    /** The earlier of a leader's last contact with the node and the first failed poll. */
     private long silentSince(Node node, List<Group> groups) {
       return groups.stream()
           .flatMap(group -> group.member(node.id()).stream())
@@ -331,7 +331,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               node.answers() ? 0 : node.sinceMillis()));
     }
 
-    /** Joins what is wrong with several groups or nodes alike. */
+    /** Merges findings with the same cause and remedy. */
     private List<Finding> merged() {
       Map<List<Object>, Finding> merged = new LinkedHashMap<>();
       for (Finding finding : findings) {

@@ -4,15 +4,15 @@ import dev.flotilla.client.cluster.ClusterEvent.Severity;
 import java.util.List;
 
 /**
- * Something that is wrong with a cluster, and what to do about it.
+ * One problem of a cluster and its remedy.
  *
  * @param severity {@code BAD}: clients fail now. {@code WARN}: none fails yet
- * @param groups names of the groups that suffer; may be empty
+ * @param groups names of the affected groups; may be empty
  * @param subjects names of the groups or nodes that the cause is about
  * @param cause as in {@code 1 of 3 voters answers}
  * @param remedy as in {@code start n2 or n4}
  * @param commands to paste, for a cluster in {@code ./flotilla-data}; may be empty
- * @param sinceMillis wall clock when it began, as far as is known
+ * @param sinceMillis estimated wall-clock time when the problem started
  */
 public record Finding(
     Severity severity,

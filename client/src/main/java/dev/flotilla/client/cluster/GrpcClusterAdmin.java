@@ -119,7 +119,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   }
 
   /**
-   * Tells a node without data that its groups are new.
+   * Bootstraps the groups of a node that has no data.
    *
    * @return why it refused; empty when it accepted, or has its groups already
    */

@@ -82,7 +82,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return new Options(clusterId, 64L << 20, 4 << 20, 200, Integer.MAX_VALUE, 0);
     }
 
-    /** For large answers: few at a time, so that a node holds little for this client. */
+    /** Options for large responses. Few are in flight at a time, to limit the node's memory use. */
     Options forLargeAnswers() {
       return new Options(
           clusterId,
@@ -125,7 +125,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private boolean ticking;
   private long lastIdAtTick;
 
-  /** The next tick while all requests wait for long, as those of watches do. */
+  /** The next tick, when it is postponed because only long polls are pending. */
   private @Nullable Future<?> distantTick;
 
   private boolean idleCheckScheduled;
@@ -401,7 +401,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         backoff.reset();
       }
       for (Reply reply : replies) {
-        // null: already answered, by its deadline
+        // null: the request has already timed out
         PendingRequest request = sent.remove(reply.getId());
         if (request != null) {
           finish(request, reply);

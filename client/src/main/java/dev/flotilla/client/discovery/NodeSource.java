@@ -52,7 +52,7 @@ record NodeSource(NodeAddress address, Network network) implements LayoutSource 
   private static String reason(Status status) {
     return switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> "no answer in time";
-      // INTERNAL: what came back is no HTTP/2.
+      // INTERNAL: the response was not HTTP/2.
       case UNAVAILABLE, INTERNAL ->
           DiscoveryException.isRefusedConnection(status.getCause())
               ? "nothing listens there"

@@ -43,7 +43,7 @@ public final class MetaConnection implements AutoCloseable {
     follower = MetaLayout.follow(router, environment).orElseThrow();
   }
 
-  /** The newest known layout. It stays while {@code meta} is away. */
+  /** The newest known layout. Still available while {@code meta} is down. */
   public Layout layout() {
     return new Layout(clusterId, router.slots(), router.groups());
   }

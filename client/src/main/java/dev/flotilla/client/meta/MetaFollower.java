@@ -28,21 +28,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a copy of the keys that begin with a prefix: reads them once, then the history from there
- * on. Any replica will do for both, so a group without a quorum can be followed too.
+ * Keeps a local copy of the keys with a prefix: reads them once, then applies changes from the
+ * history. Any replica can serve both, so this works without a quorum.
  */
 public final class MetaFollower implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MetaFollower.class);
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Without a leader, the first copy comes from any replica, after so long. */
+  /** Timeout of the initial read. The retry then falls back to any replica. */
   private static final CallOptions FIRST = new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
-  /** After so long another replica is polled, as this one may be cut off. */
+  /** After this timeout the poll is repeated, because the replica may be partitioned. */
   private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
 
-  /** A small query; its answer says how far a replica is. */
+  /** A cheap query that returns the replica's index and revision. */
   private static final Query NOTHING =
       Query.newBuilder()
           .setRange(
@@ -59,16 +59,16 @@ public final class MetaFollower implements AutoCloseable {
 
   private volatile boolean closed;
 
-  // One request is under way at a time, and only its answer touches these.
+  // No lock needed: one request is in flight at a time, and only its callback uses these fields.
   private SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
 
   /** The first revision that the copy does not have; 0 = there is no copy. */
   private long next;
 
-  /** Log index of the newest state that was read. Replicas that are behind it do not answer. */
+  /** Highest log index read so far. A replica must apply it before answering. */
   private long index;
 
-  /** The first copy is the newest one if there is a leader, or else that of any replica. */
+  /** Whether the initial read may be stale. Toggled on each retry, in case there is no leader. */
   private boolean anyReplica;
 
   MetaFollower(
@@ -105,7 +105,7 @@ public final class MetaFollower implements AutoCloseable {
         answer -> {
           QueryResult result = answer.result();
           if (result.getStatus() != Status.STATUS_OK || answer.index() == 0) {
-            retry(); // a replica without a state has just been created
+            retry(); // a newly created replica has no state yet
             return;
           }
           index = Math.max(index, answer.index());
@@ -139,7 +139,7 @@ public final class MetaFollower implements AutoCloseable {
         answer -> {
           QueryResult result = answer.result();
           if (result.getStatus() != Status.STATUS_OK) {
-            next = 0; // the history does not reach back so far
+            next = 0; // the history is compacted: reread all keys
             retry();
             return;
           }
@@ -217,7 +217,7 @@ public final class MetaFollower implements AutoCloseable {
     environment.timer().after(backoff.nextNanos(), this::begin);
   }
 
-  /** Ends the copies. One may still be on its way. */
+  /** Stops following. The callback may still be called once. */
   @Override
   public void close() {
     closed = true;

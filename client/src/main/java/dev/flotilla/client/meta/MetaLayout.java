@@ -12,13 +12,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The cluster's layout in the group {@code meta}. It is written once, when the cluster begins, and
- * is the truth from then on; cluster files only say how it began.
+ * The cluster's layout, stored in the group {@code meta}. It is initialised from the cluster file
+ * at bootstrap and is authoritative from then on.
  *
  * <ul>
  *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and its epoch.
- *   <li>{@code layout/groups/ID}: a {@code GroupLayout}. Its members are the first ones until the
- *       group's leader replaces them.
+ *   <li>{@code layout/groups/ID}: a {@code GroupLayout}. The group's leader updates its members.
  * </ul>
  */
 public final class MetaLayout {
@@ -40,10 +39,10 @@ public final class MetaLayout {
   }
 
   /**
-   * Writes a group's members, unless they or newer ones are written.
+   * Stores a group's membership, unless the same or a newer one is stored.
    *
-   * @return fails with a {@link MetaException} when somebody else writes them at the same time, or
-   *     the first layout is not written yet; then try again
+   * @return fails with a {@link MetaException} on a concurrent update, or before the initial layout
+   *     is stored; the caller should retry
    */
   public static CompletableFuture<Void> change(MetaStore meta, int group, Members members) {
     String key = GROUPS + group;
@@ -72,8 +71,8 @@ public final class MetaLayout {
   }
 
   /**
-   * Keeps a router's slots and members up to date until the follower is closed. What the router
-   * knows stays while {@code meta} is away.
+   * Keeps a router's slots and members up to date until the follower is closed. The router keeps
+   * its last layout while {@code meta} is unavailable.
    *
    * @return empty when the cluster has no group {@code meta}
    */

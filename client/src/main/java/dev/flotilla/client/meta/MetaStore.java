@@ -50,7 +50,7 @@ public final class MetaStore {
         .map(meta -> new MetaStore(service, meta.id(), environment));
   }
 
-  /** Reads a key; empty when it is absent. Sees every transaction that was answered before. */
+  /** Reads a key linearizably; empty when it is absent. */
   public CompletableFuture<Optional<MetaCopy.Entry>> get(String key) {
     RangeRequest range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
     Query query = Query.newBuilder().setRange(range).build();
@@ -72,7 +72,7 @@ public final class MetaStore {
             });
   }
 
-  /** Runs a task after a moment, to try again what has failed. */
+  /** Runs a task after a short retry delay. */
   public void later(Runnable task) {
     environment.timer().after(PAUSE_NANOS, task);
   }
@@ -82,9 +82,9 @@ public final class MetaStore {
   }
 
   /**
-   * Commits a transaction, once at most.
+   * Commits a transaction, at most once.
    *
-   * @return the revision it made; empty when a condition did not hold, and nothing was written
+   * @return the new revision; empty when a condition did not hold, and nothing was written
    */
   public CompletableFuture<OptionalLong> commit(MetaTransaction transaction) {
     Command command = Command.newBuilder().setTxn(transaction.toProto()).build();

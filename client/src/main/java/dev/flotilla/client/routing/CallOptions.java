@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public record CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) {
   public static final CallOptions DEFAULT = new CallOptions(0, null);
 
-  /** Bounds a call of several requests that names no timeout: each would get the default anew. */
+  /** Total timeout of a multi-request call that specifies none. */
   private static final long MAX_CALL_NANOS = 10_000_000_000L;
 
   /**

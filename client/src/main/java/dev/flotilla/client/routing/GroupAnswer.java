@@ -2,7 +2,7 @@ package dev.flotilla.client.routing;
 
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 
-/** What became of a request to a group. */
+/** The result of a request to a group. */
 public interface GroupAnswer {
   /** The group that answered or was addressed; 0 = none. */
   int group();

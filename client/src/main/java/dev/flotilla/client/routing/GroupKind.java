@@ -11,7 +11,7 @@ public enum GroupKind {
 
   private final String text = name().toLowerCase(Locale.ROOT);
 
-  /** As in configuration and answers. */
+  /** The name used in configuration and responses. */
   public String text() {
     return text;
   }

@@ -17,11 +17,10 @@ import org.jspecify.annotations.Nullable;
  * its successors. During a change replicas report old and new voters, so a majority of the group is
  * always known.
  *
- * <p>A node of the configuration is dialled where that says: a reported address may be from before
- * the cluster moved, or one that only other members can reach.
+ * <p>A configured address takes precedence over a reported one, which may be outdated or reachable
+ * only by other members.
  *
- * <p>Additionally one guest is kept: a node that was named as leader but is not in the known
- * membership.
+ * <p>One hinted leader that is not in the known membership is kept too.
  *
  * <p>Thread-safe.
  */
@@ -53,7 +52,7 @@ final class GroupMembership {
     return configured;
   }
 
-  /** The members and the guest, ascending by id. */
+  /** The members and the hinted leader, ascending by id. */
   List<Member> members() {
     State now = state;
     if (now.guest == null) {
@@ -87,7 +86,7 @@ final class GroupMembership {
     return now.guest != null && now.guest.node() == node;
   }
 
-  /** Takes over a membership unless it is older. The same one may have new addresses. */
+  /** Adopts a membership unless it is older. An equal version may carry new addresses. */
   void learn(Members reported) {
     synchronized (this) {
       State now = state;
@@ -102,7 +101,7 @@ final class GroupMembership {
       if (members.isEmpty() || known) {
         return;
       }
-      // The guest is dropped: it is a member now, or was named by mistake.
+      // Drops the hinted leader: it is a member now, or the hint was wrong.
       state = new State(members, reported.getTerm(), reported.getIndex(), null);
       if (members.equals(now.members) && now.guest == null) {
         return;
@@ -154,7 +153,7 @@ final class GroupMembership {
   }
 
   /**
-   * Makes a node that was named as leader the guest, in place of the previous one.
+   * Records a hinted leader that is not a known member, replacing the previous one.
    *
    * @param address empty when unknown
    */

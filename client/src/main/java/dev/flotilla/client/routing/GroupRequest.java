@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request as the router sends it, whatever the group's state machine.
  *
- * @param <A> its answers, {@link KvAnswer.Failed} among them
+ * @param <A> the answer type, which includes {@link KvAnswer.Failed}
  */
 interface GroupRequest<A extends GroupAnswer> {
   KvRequest.Op op();

@@ -5,10 +5,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Router state of one group. */
 final class GroupRoute {
-  /**
-   * A node that has no memory for a large answer now will have some later, so these requests retry
-   * for seconds.
-   */
+  /** Large reads retry for seconds, because a node's lack of memory for them is temporary. */
   private static final int LARGE_ATTEMPTS = 200;
 
   private static final int SESSION_WINDOW = 1 << 18;

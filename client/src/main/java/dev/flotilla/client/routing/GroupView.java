@@ -25,7 +25,7 @@ public record GroupView(
     members = members.stream().sorted(Comparator.comparingInt(Member::node)).toList();
   }
 
-  /** The control plane's own group, of the kind {@code MVCC}. It holds nothing of the users'. */
+  /** The name of the control-plane group, of the kind {@code MVCC}. It holds no user data. */
   public static final String META = "meta";
 
   /** Whether this is the control plane's own group. */

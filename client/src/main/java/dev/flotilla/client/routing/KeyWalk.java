@@ -13,21 +13,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists keys in their order over all groups, page by page. Each group lists its own keys in order;
- * a page has what lies before the first position that some group did not reach.
+ * Merges the sorted keys of all groups, page by page. A page ends at the lowest position up to
+ * which all groups have been read.
  *
- * <p>A key that exists all the while is listed exactly once, because every page begins where the
- * previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
+ * <p>A key that exists during the whole scan is listed exactly once, because every page begins
+ * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
  */
 public final class KeyWalk {
   /** Limits the rounds per page, because a round can find no keys. */
   private static final int MAX_ROUNDS = 64;
 
-  /** About the most that the keys and values of a page take. */
+  /** Approximate size limit of the keys and values in a page. */
   public static final int MAX_PAGE_BYTES = 1 << 20;
 
   /**
-   * Groups have unequal numbers of keys in a range; asking for some more saves most second rounds.
+   * Extra keys requested per group. Keys are spread unevenly, so this avoids most second rounds.
    */
   private static final int SPARE_KEYS = 8;
 
@@ -60,7 +60,7 @@ public final class KeyWalk {
     return new Page(scan, options, asked).round(scan.range(), keysEach, MAX_ROUNDS);
   }
 
-  /** The groups that may have keys of the range: one if all begin with the same whole hash tag. */
+  /** The groups that may hold keys of the range: only one if all keys share a hash tag. */
   private List<Integer> groupsOf(KeyInterval range) {
     ByteString start = range.start();
     int open = indexOf(start, '{', 0);
@@ -126,7 +126,7 @@ public final class KeyWalk {
           });
     }
 
-    /** Adds the keys that no other group can precede. Returns where to go on; null = at the end. */
+    /** Adds the keys up to which all groups were read. Returns the next start key; null = done. */
     private @Nullable ByteString merge(List<KvAnswer.Keys> lists) {
       ByteString reached =
           lists.stream()
@@ -150,8 +150,8 @@ public final class KeyWalk {
     }
 
     /**
-     * The shortest position after the last listed key that is not after the next one: callers send
-     * it in a URL.
+     * Shortens the cursor, which callers send in URLs: returns the shortest prefix of {@code next}
+     * that sorts after the last listed key.
      */
     private ByteString shortened(ByteString next) {
       if (keys.isEmpty()) {

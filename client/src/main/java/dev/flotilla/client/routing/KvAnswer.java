@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What became of a request to a group with slots. */
+/** The result of a request to a group of the sharded store. */
 public sealed interface KvAnswer extends GroupAnswer {
 
   /**
@@ -16,9 +16,9 @@ public sealed interface KvAnswer extends GroupAnswer {
   record Written(int group, long term, long revision, boolean existed) implements KvAnswer {}
 
   /**
-   * A delete or touch took effect and was asked for the value.
+   * A delete or touch took effect and returned the value.
    *
-   * @param revision the value's
+   * @param revision of the returned value
    */
   record Returned(int group, long term, long revision, ByteString value) implements KvAnswer {}
 
@@ -58,7 +58,7 @@ public sealed interface KvAnswer extends GroupAnswer {
   /**
    * The key is present.
    *
-   * @param value empty when it is larger than the request has room for
+   * @param value empty when it exceeds the request's {@code maxValueBytes}
    * @param valueBytes size of the stored value
    * @param expiresAtMillis on the group's clock, 0 = never
    * @param clockMillis the group's clock
@@ -82,7 +82,7 @@ public sealed interface KvAnswer extends GroupAnswer {
   record Absent(int group, long term) implements KvAnswer {}
 
   /**
-   * A page of keys, in their order.
+   * A page of keys, in ascending order.
    *
    * @param group 0 = several
    * @param next where the next page begins; null = this is the last one
@@ -136,7 +136,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       return this == UNKNOWN;
     }
 
-    /** As in answers and metrics. */
+    /** The name used in responses and metrics. */
     public String text() {
       return text;
     }
@@ -145,7 +145,7 @@ public sealed interface KvAnswer extends GroupAnswer {
   enum FailureCode {
     /** The request is invalid; a retry fails too. */
     BAD_REQUEST(false),
-    /** The caller lacks a right. */
+    /** The caller lacks permission. */
     FORBIDDEN(false),
     TOO_LARGE(false),
     /** An add to a value that is not a number. */

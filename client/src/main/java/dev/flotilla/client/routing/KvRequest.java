@@ -106,7 +106,7 @@ public sealed interface KvRequest {
   }
 
   /**
-   * Reads a key. A value larger than the reader has room for is left out of the answer, which then
+   * Reads a key. A value larger than {@code maxValueBytes} is left out of the answer, which then
    * gives its size.
    *
    * @param maxValueBytes 0 = no value
@@ -144,9 +144,9 @@ public sealed interface KvRequest {
   }
 
   /**
-   * Lists keys of one group in their order. {@link KeyWalk} merges the lists of all groups.
+   * Lists keys of one group in ascending order. {@link KeyWalk} merges the lists of all groups.
    *
-   * @param maxBytes of keys and values together; the first key is listed all the same
+   * @param maxBytes of keys and values together; the first key is always listed
    * @param maxValueBytes larger values are left out; 0 = no values
    */
   record Scan(int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes)

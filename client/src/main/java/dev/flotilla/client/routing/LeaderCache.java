@@ -64,7 +64,7 @@ final class LeaderCache {
    * Stores the leader named in a reply if its term is newer than the known one. A hint of the known
    * term is ignored: it usually names the node that has just failed.
    *
-   * <p>A named leader that is not a known member becomes a guest of the group, even for the known
+   * <p>A named leader that is not a known member is added to {@code members}, even for the known
    * term, whose leader may have been forgotten or never known.
    *
    * @return whether the leader was stored

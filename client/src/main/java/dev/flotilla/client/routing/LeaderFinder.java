@@ -60,8 +60,8 @@ final class LeaderFinder {
 
   /**
    * Calls back when the current round ends, or a new one if none runs; a leader that answered is
-   * then in the cache. That happens within two spacings and a timeout, on any thread, possibly the
-   * calling one.
+   * then in the cache. That happens within two pauses and one round timeout, on any thread,
+   * possibly the calling one.
    */
   void find(Runnable onEnd) {
     Round begun;

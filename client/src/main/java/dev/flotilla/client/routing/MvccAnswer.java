@@ -3,7 +3,7 @@ package dev.flotilla.client.routing;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 
-/** What became of a request to a group with one ordered keyspace. */
+/** The result of a request to a group with an ordered keyspace. */
 public sealed interface MvccAnswer extends GroupAnswer
     permits MvccAnswer.Executed, MvccAnswer.Read, KvAnswer.Failed {
 

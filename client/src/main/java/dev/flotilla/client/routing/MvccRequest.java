@@ -9,16 +9,15 @@ public sealed interface MvccRequest {
   int group();
 
   /**
-   * @param command without an identity: the router or the {@link CallOptions} give it one
+   * @param command without an identity: the router or the {@link CallOptions} supply one
    */
   record Execute(int group, Command command) implements MvccRequest {}
 
   /**
    * @param minIndex only for stale reads: the replica answers once it has applied this log index. A
-   *     reader that waits for news names the index of its last answer plus one, and reads again
-   *     when this answer is a timeout. 0 = at once
-   * @param large whether the answer may have more than {@link KvRequest.Get#INLINE_BYTES}. A client
-   *     has few such requests under way at a time, so many readers must not wait for news with them
+   *     long poll passes the index of its last answer plus one, and repeats on timeout. 0 = at once
+   * @param large whether the answer may have more than {@link KvRequest.Get#INLINE_BYTES}. Only a
+   *     few large reads may be in flight, so avoid them for concurrent long polls
    */
   record Read(int group, Query query, Consistency consistency, long minIndex, boolean large)
       implements MvccRequest {}

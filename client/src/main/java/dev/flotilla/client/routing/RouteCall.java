@@ -40,7 +40,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** Interval of further searches for this request. */
   private static final Duration SUSPECT_EVERY = Duration.ofMillis(50);
 
-  /** Replaces both for a long poll, which is expected to wait. */
+  /** Replaces both intervals above for a long poll, which is expected to wait. */
   private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
 
   private final Router router;
@@ -300,7 +300,7 @@ final class RouteCall<A extends GroupAnswer> {
     router.events.retried(group.id, reason);
     Leader known = router.leaders.get(group.id);
     boolean newer = known != null && known.term() > termTried;
-    // Without a known leader, the finder's spacing is the pause.
+    // Without a known leader no back-off is needed: the finder pauses between its rounds.
     boolean finderWaits = known == null && !isStaleRead();
     if (newer || finderWaits) {
       proceed(now, false);
@@ -381,7 +381,7 @@ final class RouteCall<A extends GroupAnswer> {
     deliver(result, took);
   }
 
-  /** A final refusal, unless an earlier attempt may have been applied. */
+  /** Fails the request. The outcome is unknown if an earlier attempt may have been applied. */
   private void fail(int sent, FailureCode code, String message) {
     synchronized (this) {
       if (done || step != sent) {

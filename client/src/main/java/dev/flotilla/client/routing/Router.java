@@ -71,8 +71,8 @@ public final class Router implements KvService, MvccService {
   }
 
   /**
-   * Connects to the nodes of all groups. A configured address wins over one that any group reports,
-   * then the first group's.
+   * Updates the addresses of all nodes. Configured addresses take precedence over reported ones;
+   * among groups, the lowest id wins.
    */
   private synchronized void updateAddresses() {
     Map<Integer, String> addresses = new TreeMap<>();
@@ -176,7 +176,7 @@ public final class Router implements KvService, MvccService {
   }
 
   /**
-   * Takes over a slot table of the same or a newer epoch.
+   * Adopts a slot table of the same or a newer epoch.
    *
    * @throws IllegalArgumentException when it assigns slots to an unknown group
    */
@@ -188,8 +188,8 @@ public final class Router implements KvService, MvccService {
   }
 
   /**
-   * Takes over a group's members if they are newer than those known. Without this the router
-   * discovers only new members that become leaders.
+   * Adopts a group's members if they are newer than those known. Without this the router discovers
+   * only new members that become leaders.
    */
   public void learn(int group, Members members) {
     GroupRoute route = routeById.get(group);
@@ -198,7 +198,7 @@ public final class Router implements KvService, MvccService {
     }
   }
 
-  /** Begins to look for all leaders. Does not wait. */
+  /** Starts leader discovery for all groups, without waiting. */
   public void warmUp() {
     routes.forEach(route -> route.finder.find(() -> {}));
   }
@@ -223,7 +223,7 @@ public final class Router implements KvService, MvccService {
     return routes.stream().map(route -> route.breaker.breaker()).toList();
   }
 
-  /** Requests under way, without those to the control plane, which are long polls. */
+  /** Requests in flight, excluding the long polls to the control plane. */
   public int inFlight() {
     return routes.stream()
         .filter(route -> !GroupView.isMeta(route.name, route.kind))

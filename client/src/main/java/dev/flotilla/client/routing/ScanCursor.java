@@ -5,11 +5,11 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * A cursor as callers get it: the key where the next page begins. It names no group, so it stays
- * valid when groups or the places of keys change.
+ * Encodes the first key of the next page as a cursor. It contains no group, so it stays valid when
+ * keys move between groups.
  */
 public final class ScanCursor {
-  /** Begins a cursor, so that another format can follow. */
+  /** The format version, stored as the cursor's first byte. */
   private static final ByteString VERSION = ByteString.copyFrom(new byte[] {2});
 
   private ScanCursor() {}
@@ -20,7 +20,7 @@ public final class ScanCursor {
         .encodeToString(VERSION.concat(next).toByteArray());
   }
 
-  /** Empty when the text is no cursor. */
+  /** Empty when the text is not a valid cursor. */
   public static Optional<ByteString> decode(String cursor) {
     try {
       ByteString bytes = ByteString.copyFrom(Base64.getUrlDecoder().decode(cursor));

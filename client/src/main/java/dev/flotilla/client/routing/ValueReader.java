@@ -5,9 +5,8 @@ import dev.flotilla.client.routing.KvAnswer.Found;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads whole values of any size. The first read brings a small value at once. A larger one is read
- * again after the caller has reserved room for exactly its size, so no value is in memory that
- * nobody accounts for.
+ * Reads values of any size. The first read returns a small value, or only the size of a large one.
+ * A large value is read again after memory has been reserved for it.
  */
 public final class ValueReader {
   private final KvService service;
@@ -35,7 +34,7 @@ public final class ValueReader {
    * Reads a value that may be larger than the request allows. A {@link Found} answer is always
    * {@linkplain Found#complete complete}.
    *
-   * @param get with the room that the call has without asking for it
+   * @param get its {@code maxValueBytes} is the size that needs no reservation
    */
   public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options, Room room) {
     long startNanos = ticker.nanoTime();
@@ -50,7 +49,7 @@ public final class ValueReader {
   /**
    * Reads a value that an earlier read has found too large.
    *
-   * @param seen its answer
+   * @param seen the answer of that read
    */
   public CompletableFuture<KvAnswer> readLarge(
       KvRequest.Get get, Found seen, CallOptions options, Room room) {

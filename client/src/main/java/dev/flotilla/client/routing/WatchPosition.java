@@ -8,14 +8,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * How far somebody has followed the sharded store: for each group, by id, the first log entry that
- * was not seen. As text {@code 1:204,2:77}.
+ * The position of a watch on the sharded store: the first unseen log index, by group id. The text
+ * form is {@code 1:204,2:77}.
  */
 public record WatchPosition(SortedMap<Integer, Long> entries) {
   private static final Pattern TEXT =
       Pattern.compile("[0-9]{1,9}:[0-9]{1,18}(,[0-9]{1,9}:[0-9]{1,18}){0,4095}");
 
-  /** Empty when the text is no position. */
+  /** Empty when the text is not a valid position. */
   public static Optional<WatchPosition> parse(String text) {
     if (!TEXT.matcher(text).matches()) {
       return Optional.empty();

@@ -11,8 +11,8 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
- * ShedLock's locks as keys {@code shedlock/NAME} that expire. The revision that a lock's key got
- * when it was created tells its holder from later ones.
+ * Stores ShedLock's locks as expiring keys {@code shedlock/NAME}. The key's revision identifies the
+ * holder.
  *
  * {@snippet :
  * @Bean
@@ -32,7 +32,7 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
   }
 
   /**
-   * @param clock decides how much is left of the time that a lock must last at least
+   * @param clock used to compute the time left until {@code lockAtLeastUntil}
    */
   public FlotillaLockProvider(FlotillaClient client, InstantSource clock) {
     this.client = client;
@@ -42,8 +42,8 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
   /**
    * Takes the lock if it is free.
    *
-   * @throws dev.flotilla.client.FlotillaException when the cluster did not answer. The lock then
-   *     ends by itself if it was taken.
+   * @throws dev.flotilla.client.FlotillaException when the cluster did not answer. If the lock was
+   *     acquired anyway, it expires.
    */
   @Override
   public Optional<SimpleLock> lock(LockConfiguration wanted) {

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.access;
 
-/** Users or roles cannot be changed like this. Nothing has happened. */
+/** A change of users or roles was rejected and had no effect. */
 public final class AccessChangeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The texts are those of etcd's errors, which its clients know. */
+  /** The texts match etcd's errors, because its clients compare them. */
   public enum Reason {
     USER_EXISTS("user name already exists"),
     NO_SUCH_USER("user name not found"),
@@ -17,9 +17,9 @@ public final class AccessChangeException extends RuntimeException {
     PERMISSION_NOT_GIVEN("permission not given"),
     NO_ROOT_USER("root user does not exist"),
     NO_ROOT_ROLE("root user does not have root role"),
-    /** Without it nobody could change anything any more. */
+    /** The change would remove the root user's access. */
     NEEDED_FOR_MANAGEMENT("invalid auth management"),
-    /** Others changed users and roles all the time. */
+    /** Every attempt conflicted with a concurrent change. */
     BUSY("too many changes at once"),
     TOO_MANY("too many users and roles"),
     READ_ONLY("users and roles come from a file, or this cluster has no place for them");

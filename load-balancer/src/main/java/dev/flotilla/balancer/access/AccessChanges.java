@@ -21,12 +21,12 @@ public final class AccessChanges {
   /** The table is one value of the store, and read whole after each change. */
   private static final int MAX_BYTES = 1 << 20;
 
-  /** An old and a new one, so that a program can be given another without a gap. */
+  /** Two tokens allow rotation without downtime. */
   private static final int MAX_TOKENS = 2;
 
   private AccessChanges() {}
 
-  /** Turns the rules on: from now on everybody must log in. */
+  /** Enables authentication. */
   public static UnaryOperator<AccessTable> enable() {
     return table -> {
       User root = user(table, AccessRules.ROOT, Reason.NO_ROOT_USER);
@@ -71,7 +71,7 @@ public final class AccessChanges {
     };
   }
 
-  /** Adds a token; of two others the older one ends. */
+  /** Adds a token. If the user already has two, the older one is revoked. */
   public static UnaryOperator<AccessTable> addToken(String name, ByteString hash) {
     return changeUser(
         name,
@@ -84,7 +84,7 @@ public final class AccessChanges {
         });
   }
 
-  /** Ends all tokens but the newest. */
+  /** Revokes all tokens except the newest. */
   public static UnaryOperator<AccessTable> endOldTokens(String name) {
     return changeUser(
         name,
@@ -137,7 +137,7 @@ public final class AccessChanges {
     };
   }
 
-  /** Adds the role, or more rights to one of the same name. */
+  /** Creates the role, or adds its permissions to an existing role of the same name. */
   public static UnaryOperator<AccessTable> extendRole(Role more) {
     return table -> {
       require(!more.getName().isEmpty(), Reason.NO_ROLE_NAME);
@@ -157,7 +157,7 @@ public final class AccessChanges {
     };
   }
 
-  /** Removes the role also from all users. */
+  /** Deletes the role and revokes it from all users. */
   public static UnaryOperator<AccessTable> removeRole(String name) {
     return table -> {
       int found = existing(findRole(table, name), Reason.NO_SUCH_ROLE);
@@ -172,7 +172,7 @@ public final class AccessChanges {
     };
   }
 
-  /** Opens keys to a role. Earlier grants for the same keys are replaced. */
+  /** Grants a role access to keys. Earlier grants for the same keys are replaced. */
   public static UnaryOperator<AccessTable> grant(String role, KeyGrant grant) {
     return changeRole(
         role,

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Knows the current rules, and whose a caller's credentials are. Thread-safe. */
+/** Authenticates callers and provides the current access rules. Thread-safe. */
 public final class AccessControl {
   private static final String BEARER = "Bearer ";
   private static final String BASIC = "Basic ";
@@ -28,7 +28,7 @@ public final class AccessControl {
   private final SecureRandom random = new SecureRandom();
   private final Sessions sessions = new Sessions(random, System::currentTimeMillis);
 
-  /** One thread, so that whoever tries passwords takes one processor at most. */
+  /** One thread, so that a brute-force attack uses at most one processor. */
   private final Executor hashing =
       new ThreadPoolExecutor(
           0,
@@ -59,7 +59,7 @@ public final class AccessControl {
     return Tokens.create(random);
   }
 
-  /** Fails with {@link RejectedExecutionException} when too many passwords wait. */
+  /** Fails with {@link RejectedExecutionException} when the hashing queue is full. */
   public CompletableFuture<PasswordHash> hash(String password) {
     return onHashingThread(() -> Passwords.hash(password, random));
   }
@@ -73,8 +73,8 @@ public final class AccessControl {
   }
 
   /**
-   * Begins a session; empty when there is no such user, or the password is wrong. The user's token
-   * is as good as the password. Fails as {@link #hash}.
+   * Returns a session token; empty for an unknown user or a wrong password. The user's token is
+   * also accepted as the password. Fails like {@link #hash}.
    */
   public CompletableFuture<Optional<String>> logIn(String name, String password) {
     if (identifyToken(rules(), password).filter(who -> who.user().equals(name)).isPresent()) {
@@ -88,7 +88,7 @@ public final class AccessControl {
   }
 
   /**
-   * Whose credentials these are; empty = nobody's.
+   * Authenticates credentials; empty when they are invalid.
    *
    * @param authorization as in HTTP's header of this name: {@code Bearer TOKEN}, {@code Basic} with
    *     the token as password, or the token alone, as etcd's clients send it
@@ -115,7 +115,7 @@ public final class AccessControl {
     try {
       pair = ByteString.copyFrom(Base64.getDecoder().decode(encoded.strip())).toStringUtf8();
     } catch (IllegalArgumentException e) {
-      return Optional.empty(); // not base64, so nobody's
+      return Optional.empty(); // invalid base64
     }
     int colon = pair.indexOf(':');
     return colon < 0

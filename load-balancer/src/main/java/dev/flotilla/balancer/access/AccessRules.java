@@ -13,21 +13,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Users and roles, prepared for quick decisions. Immutable. */
+/** Users and roles, indexed for fast permission checks. Immutable. */
 public final class AccessRules {
-  /** The role that may do everything. It exists always, and so do its rights. */
+  /** The built-in role with all permissions. */
   public static final String ROOT = "root";
 
-  /** Of trusted programs, by their certificate: all keys, and no level. */
+  /** The role of client certificates: access to all keys, at the level {@code USER}. */
   public static final String EVERY_KEY = "certificate:client";
 
-  /** Of monitoring, by its certificate. */
+  /** The role of monitoring certificates. */
   public static final String MONITOR = "certificate:monitor";
 
-  /** Everybody may do everything. */
+  /** Authentication is disabled: everything is permitted. */
   public static final AccessRules OPEN = new AccessRules(AccessTable.getDefaultInstance());
 
-  /** Before the first ones are read. Nothing is permitted then. */
+  /** Placeholder until the rules are loaded. Permits nothing. */
   public static final AccessRules UNKNOWN =
       new AccessRules(AccessTable.newBuilder().setEnabled(true).build());
 
@@ -60,7 +60,7 @@ public final class AccessRules {
     }
   }
 
-  /** Whether everybody may do everything. */
+  /** Whether authentication is disabled. */
   public boolean isOpen() {
     return !table.getEnabled();
   }
@@ -77,14 +77,14 @@ public final class AccessRules {
     return Optional.ofNullable(users.get(name));
   }
 
-  /** Whose token this is; empty = nobody's, or no longer. */
+  /** The owner of a token; empty when the token is unknown or revoked. */
   public Optional<Principal> identify(String token) {
     ByteString hash = Tokens.hash(token);
     return Optional.ofNullable(byTokenHash.get(hash))
         .map(user -> new Principal(user.getName(), Set.of(), hash));
   }
 
-  /** Nothing is open to a user that has been removed, or has lost the token that it came with. */
+  /** Returns no permissions if the user was removed or the login credential was revoked. */
   public Permissions permissions(Principal principal) {
     User user = users.getOrDefault(principal.user(), User.getDefaultInstance());
     ByteString credential = principal.credential();
@@ -93,7 +93,7 @@ public final class AccessRules {
         && !user.getPassword().getHash().equals(credential)) {
       return Permissions.NONE;
     }
-    // A certificate of another kind than a user's may have a user's name by chance.
+    // Explicit roles take precedence: a certificate's name may match an unrelated user.
     return principal.roles().isEmpty()
         ? permissions.getOrDefault(principal.user(), Permissions.NONE)
         : of(principal.roles(), 0);
@@ -109,7 +109,7 @@ public final class AccessRules {
     for (String name : names) {
       Role role = roles.get(name);
       if (role == null) {
-        continue; // it was removed, and gives nothing
+        continue; // the role was removed
       }
       Level given = level(role);
       level = given.includes(level) ? given : level;

@@ -7,7 +7,7 @@ import java.util.function.UnaryOperator;
 /** Where the users and roles are kept: in the cluster, or in a file. Thread-safe. */
 @FunctionalInterface
 public interface AccessSource {
-  /** Everybody may do everything. */
+  /** Authentication is disabled: everything is permitted. */
   AccessSource OPEN = () -> AccessRules.OPEN;
 
   /** The newest known rules. Called for each operation, so it must not wait. */

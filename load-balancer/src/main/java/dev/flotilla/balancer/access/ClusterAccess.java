@@ -12,13 +12,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
 /**
- * Users and roles in the cluster's group {@code meta}. Every balancer follows them, so a change
- * holds everywhere within moments, and the last known ones hold while {@code meta} is away.
+ * Users and roles stored in the group {@code meta}. Every balancer watches them, so a change
+ * quickly applies everywhere. The last known rules apply while {@code meta} is unavailable.
  */
 public final class ClusterAccess implements AccessSource, AutoCloseable {
   private static final String KEY = "access";
 
-  /** Each is overtaken by somebody else's change. */
+  /** Limits retries after conflicts with concurrent changes. */
   private static final int MAX_ATTEMPTS = 16;
 
   private final MetaStore meta;
@@ -51,8 +51,8 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
   }
 
   /**
-   * The first copy may come from a replica that is far behind, as after a power failure, and knows
-   * nothing of rules that hold. So only the newest state may say that everybody may do everything.
+   * Confirms with a linearizable read that authentication is disabled. The first copy may come from
+   * a stale replica, for example after a power failure, and must not grant open access.
    */
   private void confirm() {
     if (!closed) {

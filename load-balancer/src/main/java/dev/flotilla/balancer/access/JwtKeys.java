@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An issuer's public keys, read in the background: no request waits for the issuer, and no caller
- * can make the balancer call it. While they cannot be read, the last ones hold. Thread-safe.
+ * can make the balancer call it. If a refresh fails, the previous keys stay in use. Thread-safe.
  */
 public final class JwtKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(JwtKeys.class);
@@ -33,7 +33,7 @@ public final class JwtKeys implements AutoCloseable {
   }
 
   /**
-   * Reads the keys, and goes on reading them. An issuer that is down does not stop a start.
+   * Loads the keys and refreshes them periodically. An unreachable issuer does not prevent startup.
    *
    * @throws IOException when a file is missing or holds no JWK set
    */

@@ -3,11 +3,11 @@ package dev.flotilla.balancer.access;
 import java.net.URI;
 
 /**
- * Whose JSON Web Tokens are accepted.
+ * The trusted issuer of JSON Web Tokens.
  *
  * @param issuer the claim {@code iss} must equal it
  * @param audience the claim {@code aud} must contain it
  * @param keys the issuer's public keys as a JWK set (RFC 7517): a file, or an HTTPS URL
- * @param rolesClaim the claim that names roles; dots lead into nested claims
+ * @param rolesClaim the claim that names roles; dots select nested claims
  */
 public record JwtOptions(String issuer, String audience, URI keys, String rolesClaim) {}

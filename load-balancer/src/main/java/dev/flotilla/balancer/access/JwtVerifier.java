@@ -35,7 +35,7 @@ public final class JwtVerifier {
   /** Keeps the issuer's subjects apart from the cluster's own users. */
   private static final String USER_PREFIX = "jwt:";
 
-  /** A group at the issuer may have such a name by chance. */
+  /** Ignored in tokens: an unrelated group at the issuer may have the same name. */
   private static final Set<String> BUILT_IN_ROLES =
       Set.of(AccessRules.ROOT, AccessRules.EVERY_KEY, AccessRules.MONITOR);
 
@@ -64,7 +64,10 @@ public final class JwtVerifier {
     this.warnings = new WarningLimit(() -> Duration.ofMillis(clock.millis()).toNanos());
   }
 
-  /** Whose token this is, until it expires or its key is withdrawn; empty when it is not valid. */
+  /**
+   * Authenticates a token; empty when it is invalid. The principal stays valid until the token
+   * expires or its signing key is withdrawn.
+   */
   Optional<Principal> identify(String token) {
     Principal known = verified.getIfPresent(token);
     if (known != null && known.isValid()) {
@@ -88,7 +91,7 @@ public final class JwtVerifier {
       SignedJWT jwt = SignedJWT.parse(token);
       return principal(signingKey(jwt), jwt.getJWTClaimsSet());
     } catch (ParseException | JOSEException | RuntimeException e) {
-      throw new Invalid("the token is not a signed JWT"); // the library's message may quote it
+      throw new Invalid("the token is not a signed JWT"); // the cause may contain the token
     }
   }
 
@@ -133,7 +136,7 @@ public final class JwtVerifier {
         () -> clock.instant().isBefore(end) && keys.current().getKeys().contains(key));
   }
 
-  /** The whole name counts first: some issuers name their claims by URLs, which have dots. */
+  /** Tries the full name before splitting at dots: some issuers use URLs as claim names. */
   private static @Nullable Object claim(Map<?, ?> claims, String name) {
     int dot = name.indexOf('.');
     return !claims.containsKey(name)

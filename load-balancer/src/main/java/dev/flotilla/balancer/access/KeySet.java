@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Intervals of keys. Those that overlap or touch are one. Immutable. */
+/** A set of key intervals. Overlapping and adjacent intervals are merged. Immutable. */
 final class KeySet {
   static final KeySet ALL = new KeySet(List.of(KeyInterval.ALL));
   static final KeySet NONE = new KeySet(List.of());
@@ -24,7 +24,7 @@ final class KeySet {
         .forEach(this::append);
   }
 
-  /** No key is empty, so an interval from the key {@code \0} on is one from the beginning on. */
+  /** Treats the start key {@code \0} as unbounded: keys are never empty, so it is the smallest. */
   private static KeyInterval fromTheFirst(KeyInterval interval) {
     return interval.start().equals(KeyInterval.UNBOUNDED)
         ? new KeyInterval(ByteString.EMPTY, interval.end())

@@ -1,16 +1,16 @@
 package dev.flotilla.balancer.access;
 
-/** What somebody may do besides reading and writing keys. Each includes those before it. */
+/** Privilege levels, in addition to key permissions. Each level includes the previous ones. */
 public enum Level {
-  /** Whoever reaches the balancer: health probes, the dashboard's files, logging in. */
+  /** Needs no authentication: health probes, the dashboard's files, login. */
   ANYONE,
-  /** A known user. Which keys are open is decided for each operation. */
+  /** An authenticated user. Key permissions are checked per operation. */
   USER,
   /** Sees status, metrics and events. */
   OBSERVE,
   /** Transfers leaderships, compacts history, injects faults. */
   OPERATE,
-  /** Manages users and roles. Could grant itself all keys, and so has them. */
+  /** Manages users and roles. Has access to all keys, because it could grant that to itself. */
   ADMIN;
 
   public boolean includes(Level needed) {

@@ -8,12 +8,9 @@ import java.util.random.RandomGenerator;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
-/**
- * Hashes of passwords. People choose passwords that others can find by trying, so each try takes
- * long: some 50 ms of a processor.
- */
+/** Hashes passwords. A hash takes about 50 ms of processor time, to slow brute-force attacks. */
 public final class Passwords {
-  /** etcd's clients give up after two seconds, also when this machine is busy. */
+  /** Low enough for a busy machine to meet the 2 s timeout of etcd's clients. */
   private static final int ITERATIONS = 50_000;
 
   private static final int SALT_BYTES = 16;
@@ -35,9 +32,10 @@ public final class Passwords {
   }
 
   /**
-   * Takes as long for a user without a password, so that nobody learns who exists.
+   * Checks a password. Takes the same time without a stored hash, so that timing does not reveal
+   * which users exist.
    *
-   * @param stored the default instance = there is none
+   * @param stored the default instance when there is no password
    */
   static boolean matches(String password, PasswordHash stored) {
     boolean exists = stored.getIterations() > 0;

@@ -3,9 +3,9 @@ package dev.flotilla.balancer.access;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 
-/** What somebody may do. Immutable. */
+/** A caller's level, key permissions and rate limit. Immutable. */
 public final class Permissions {
-  /** Of somebody who has not logged in. */
+  /** The permissions of an unauthenticated caller. */
   public static final Permissions NONE = new Permissions(Level.ANYONE, KeySet.NONE, KeySet.NONE, 0);
 
   static final Permissions ALL = new Permissions(Level.ADMIN, KeySet.ALL, KeySet.ALL, 0);
@@ -30,7 +30,7 @@ public final class Permissions {
     return readable.contains(key);
   }
 
-  /** Whether all keys of the interval are open, also those that do not exist yet. */
+  /** Whether the whole interval is readable, including keys that do not exist yet. */
   public boolean mayRead(KeyInterval keys) {
     return readable.containsAll(keys);
   }

@@ -5,13 +5,13 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Who somebody is.
+ * An authenticated identity.
  *
- * @param roles given by a JWT, or by a certificate that is not a user's; then the user's own do not
- *     count
- * @param credential the stored hash that the user has logged in with, and is known by for as long
- *     as the user has it; empty = by a certificate or a JWT
- * @param validity turns false when the proof of identity ends, also during a call
+ * @param roles from a JWT or a non-user certificate; if present, they replace the stored user's
+ *     roles
+ * @param credential hash of the token or password used to log in; revoking it ends access. Empty
+ *     for a certificate or a JWT
+ * @param validity becomes false when the credential expires, even during a call
  */
 public record Principal(
     String user, Set<String> roles, ByteString credential, BooleanSupplier validity) {
@@ -21,7 +21,7 @@ public record Principal(
     roles = Set.copyOf(roles);
   }
 
-  /** Somebody whose rights end by a change of the rules only. */
+  /** A principal that does not expire. */
   public Principal(String user, Set<String> roles, ByteString credential) {
     this(user, roles, credential, ALWAYS);
   }

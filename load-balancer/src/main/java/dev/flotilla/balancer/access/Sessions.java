@@ -15,9 +15,8 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Tokens for users who have logged in with a password. Such a token is signed with a key of this
- * process and has everything in it, so nothing is kept for it. After an hour, or at another
- * balancer, clients log in again by themselves.
+ * Stateless session tokens for password logins, signed with a per-process key. A token is valid for
+ * one hour and only at this balancer; clients log in again automatically.
  */
 final class Sessions {
   static final String PREFIX = "session.";
@@ -43,7 +42,7 @@ final class Sessions {
     return signed(name + "." + (clockMillis.getAsLong() + TTL_MILLIS), user);
   }
 
-  /** Whose session this is; empty when it is over, or the user has another password since. */
+  /** The session's user; empty when the token is invalid or expired, or the password changed. */
   Optional<Principal> identify(AccessRules rules, String token) {
     String[] parts = token.substring(PREFIX.length()).split("\\.", -1);
     if (parts.length != 3 || !parts[1].matches("[0-9]{1,18}")) {
@@ -53,7 +52,7 @@ final class Sessions {
     try {
       name = new String(Base64.getUrlDecoder().decode(parts[0]), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      return Optional.empty(); // none of ours
+      return Optional.empty(); // invalid base64
     }
     return rules
         .user(name)

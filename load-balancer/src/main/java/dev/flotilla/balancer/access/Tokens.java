@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Tokens of users. Only their hashes are stored. One round of SHA-256 is enough, because a token
- * has 256 random bits: nobody finds it by trying.
+ * has 256 random bits and cannot be brute-forced.
  */
 public final class Tokens {
   private static final String PREFIX = "flotilla_";

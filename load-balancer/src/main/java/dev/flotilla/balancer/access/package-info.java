@@ -1,10 +1,10 @@
 /**
- * Users and roles: who somebody is, and which keys and services are open to him. Everything here is
- * data and pure decisions. The {@link dev.flotilla.balancer.gate.Gate} asks for each operation; the
- * packages that speak a protocol only say who calls.
+ * Authentication and authorisation: users, roles and permissions, as data and pure functions.
+ * Protocol packages identify the caller, and the {@link dev.flotilla.balancer.gate.Gate} checks
+ * each operation.
  *
- * <p>{@link dev.flotilla.balancer.access.AccessRules} never change. A change makes new ones, and
- * every decision uses the newest, so it also reaches connections and watches that are open.
+ * <p>{@link dev.flotilla.balancer.access.AccessRules} are immutable. Every check uses the newest
+ * instance, so a change also applies to open connections and watches.
  */
 @NullMarked
 package dev.flotilla.balancer.access;

@@ -157,7 +157,7 @@ final class AccessApi {
   }
 
   /**
-   * @param token that the change makes valid, told this once; null = none
+   * @param token the newly issued token, returned only in this response; null = none
    */
   private CompletableFuture<WebResponse> change(
       WebRequest request, String text, UnaryOperator<AccessTable> change, @Nullable String token) {

@@ -22,15 +22,15 @@ import java.util.concurrent.CompletableFuture;
  * and each has its own status. With {@code X-Client-Id} the operations use consecutive numbers from
  * {@code X-Request-Seq} on.
  *
- * <p>Results are written as they come. So a batch needs memory for a few of its values only, and a
- * caller that reads slowly delays its own operations. What has not begun when the caller
- * disconnects is not executed.
+ * <p>Results are streamed. So a batch needs memory for a few of its values only, and a caller that
+ * reads slowly delays its own operations. If the caller disconnects, operations that have not
+ * started are skipped.
  */
 final class BatchApi {
   private static final int MAX_BODY_BYTES = 8 << 20;
   private static final int MAX_RUNNING = 128;
 
-  /** Reads that run at once while nothing is known of the size of their values. */
+  /** Initial limit of concurrent reads, before value sizes are known. */
   private static final int FIRST_READS = 16;
 
   private final KvCalls calls;
@@ -74,7 +74,7 @@ final class BatchApi {
           Pass pass =
               running.isEmpty() ? batch.inPlace() : running.size() < max ? batch.another() : null;
           if (pass == null) {
-            break; // goes on when one has ended
+            break; // continue after an operation completes
           }
           running.add(start(pass, operation, numbered(options, started)));
           started++;
@@ -100,16 +100,16 @@ final class BatchApi {
   }
 
   /**
-   * A node reads a large value also when it answers with its size only. So a batch that meets one
-   * reads ahead no further: the node's other callers would wait for that.
+   * A large value stops the batch's read-ahead. The node loads the value even to return only its
+   * size, so reading ahead would delay other callers.
    */
   private static boolean isLarge(KvAnswer answer) {
     return answer instanceof KvAnswer.Found found && !found.complete();
   }
 
   /**
-   * Large values are read one after the other, when their turn has come. If later ones could hold
-   * memory while earlier ones wait for it, the batch would not go on.
+   * Fetches a large value that the answer omitted. Large values are read sequentially: the batch
+   * would deadlock if later reads held memory that earlier reads wait for.
    */
   private static KvAnswer whole(Pass batch, Running running, KvAnswer answer) throws IOException {
     if (!(answer instanceof KvAnswer.Found found
@@ -126,7 +126,7 @@ final class BatchApi {
     return KvCalls.await(running.pass().readLarge(get, found, running.options()));
   }
 
-  /** An operation counts as in flight until it is answered, also when nobody reads its result. */
+  /** An operation counts as in flight until it is answered, even if its result is discarded. */
   private static void end(Running running) {
     running.answer().whenComplete((_, _) -> running.pass().close());
   }

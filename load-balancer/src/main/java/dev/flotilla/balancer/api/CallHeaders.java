@@ -69,7 +69,8 @@ final class CallHeaders {
       throw HttpProblem.badRequest(ACKED_BELOW + " must not be more than " + REQUEST_SEQ);
     }
     Principal user = request.caller().principal();
-    // Whoever guesses the id of another user cannot use up its numbers. No header has a line break.
+    // Scopes the id by user, so that other users cannot use up its sequence numbers. The separator
+    // is safe because headers contain no line breaks.
     String name = user == null ? clientId : user.user() + "\n" + clientId;
     return CallerIdentity.of(name, number, ackedBelow);
   }

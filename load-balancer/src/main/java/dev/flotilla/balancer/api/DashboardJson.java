@@ -91,7 +91,7 @@ record DashboardJson(String clusterId, long ringEpoch, OperatorServices operator
             .put("answering", voters - group.missingVoters().size())
             .put("quorum", group.hasQuorum())
             .put("since", group.sinceMillis());
-    // Replicas hold the same; one that lags behind has fewer.
+    // Key count and size come from the most up-to-date replica.
     ReplicaStatus fullest =
         group.members().stream()
             .map(ClusterView.Member::replica)
@@ -120,7 +120,7 @@ record DashboardJson(String clusterId, long ringEpoch, OperatorServices operator
             .put("problem", member.problem().isEmpty() ? null : member.problem());
     NodeStatus node = member.node().status();
     if (node.getNode() == 0) {
-      return json; // it has never answered, so its values are not known
+      return json; // the node has never reported its status
     }
     ReplicaStatus replica = member.replica();
     return json.put("silentSince", member.node().answers() ? null : member.node().sinceMillis())

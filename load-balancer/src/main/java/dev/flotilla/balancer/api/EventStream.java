@@ -50,7 +50,7 @@ final class EventStream {
             .stream("text/event-stream", out -> send(watcher, request.caller(), out));
   }
 
-  /** Ends also when the caller may see this no longer. */
+  /** Streams events until the watch closes or the caller loses permission. */
   private void send(ClusterWatch.Watcher watcher, Caller caller, OutputStream out)
       throws IOException {
     try (watcher) {

@@ -68,7 +68,7 @@ final class KvApi {
         });
   }
 
-  /** Changes a key without a value in the request: adds to a counter, or touches. */
+  /** Handles a POST without a body: add or touch. */
   private CompletableFuture<WebResponse> update(WebRequest request) {
     QueryString query =
         QueryString.parse(request.query(), Set.of("add", "min", "max", "ttl", "touch", "include"));
@@ -146,7 +146,7 @@ final class KvApi {
   }
 
   private static WebResponse value(WebResponse response) {
-    return response.header("X-Content-Type-Options", "nosniff"); // a value is no page of this site
+    return response.header("X-Content-Type-Options", "nosniff"); // never render a value as HTML
   }
 
   private static long number(QueryString query, String name, long otherwise) {

@@ -18,8 +18,8 @@ import dev.flotilla.range.KeyInterval;
 import java.util.Set;
 
 /**
- * Lists keys in their order. Reads are linearizable per group, but the pages are not a snapshot of
- * one moment. A key that exists during the whole scan is listed exactly once.
+ * Lists keys in ascending order. Reads are linearizable per group, but the pages are not a snapshot
+ * of one moment. A key that exists during the whole scan is listed exactly once.
  */
 final class ListApi {
   private static final int DEFAULT_LIMIT = 100;
@@ -55,7 +55,7 @@ final class ListApi {
     };
   }
 
-  /** The keys that fit all parameters: they may be combined. */
+  /** The intersection of the ranges given by prefix, start, end and cursor. */
   private static KeyInterval range(QueryString query) {
     ByteString from = ByteString.copyFrom(query.bytes("start"));
     ByteString to = ByteString.copyFrom(query.bytes("end"));
@@ -75,7 +75,7 @@ final class ListApi {
     return Math.min(KeyWalk.MAX_PAGE_BYTES, limit * calls.gate.limits().maxKeyBytes());
   }
 
-  /** Waits for the memory of the largest page. */
+  /** Waits until memory for the largest possible page is reserved. */
   private void reserve(Pass pass, int bytes) {
     long timeoutNanos = calls.gate.limits().maxTimeout().toNanos();
     if (bytes > Gate.SMALL_BYTES && !KvCalls.await(pass.reserve(bytes, timeoutNanos))) {

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Lets the dashboard log in. Its token is in a cookie that scripts cannot read and that browsers
- * send to this site only, so it is in no address and no page.
+ * Login for the dashboard. The token is stored in an HttpOnly, SameSite cookie, so it never appears
+ * in a URL or a page.
  */
 final class LogInApi {
   private static final String PATH = "/api/log-in";
@@ -32,7 +32,7 @@ final class LogInApi {
         Route.operator("DELETE", PATH, 0, LogInApi::logOut).withLevel(Level.ANYONE));
   }
 
-  /** The user; null while everybody may do everything. */
+  /** Returns the current user; null when authentication is disabled. */
   private static WebResponse whoIsIt(WebRequest request) {
     Principal principal = request.caller().principal();
     return WebResponse.json(
@@ -45,7 +45,7 @@ final class LogInApi {
         JsonBody.strings(request.body(), Set.of("token"), Set.of())
             .getOrDefault("token", "")
             .strip();
-    // What no token has would end the cookie early.
+    // Other characters, such as a semicolon, would end the cookie's value.
     boolean known =
         token.matches("[A-Za-z0-9._-]+")
             && gate.access().identify(gate.access().rules(), token).isPresent();
@@ -61,7 +61,7 @@ final class LogInApi {
   }
 
   private static WebResponse cookie(WebRequest request, String value) {
-    // Browsers say with each such request how they have got the page.
+    // The Origin header shows whether the browser loaded the page over HTTPS.
     boolean https = String.valueOf(request.header("Origin")).startsWith("https:");
     return new WebResponse(204)
         .header(

@@ -175,7 +175,7 @@ final class OperatorApi {
     }
   }
 
-  /** HTML forms cannot send this type. */
+  /** Prevents cross-site request forgery: HTML forms cannot send this content type. */
   static void requireJson(WebRequest request) {
     String type = request.header("Content-Type");
     if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase(WebResponse.JSON)) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param monitor for single status requests; the watch has its own
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none
- * @param insecure whether the balancer serves everybody who reaches it from other machines
+ * @param insecure whether the balancer accepts remote connections without TLS
  */
 public record OperatorServices(
     ClusterAdmin admin,

@@ -34,7 +34,7 @@ record StatusApi(
     String clusterId,
     OperatorServices operator,
     PrometheusMeterRegistry registry) {
-  /** Within the two seconds or more that health checks wait. */
+  /** Shorter than the timeouts of health checks, which are 2 s or more. */
   private static final CallOptions READINESS = new CallOptions(1_500_000_000L, null);
 
   private static final String PROMETHEUS_TEXT = "text/plain;version=0.0.4;charset=utf-8";
@@ -49,9 +49,9 @@ record StatusApi(
   }
 
   /**
-   * Ready when every group has just answered: a read of one of its keys, sent like any client's.
-   * One without slots commits an entry that changes nothing. The group {@code meta} does not count,
-   * because data is served without it, but for users and roles that must have been read once.
+   * Ready when every data group answers: a linearizable read for kv groups, a no-op commit for mvcc
+   * groups. The group {@code meta} is not probed, but the access rules must have been loaded from
+   * it once.
    */
   private WebResponse readiness(WebRequest request) {
     ArrayNode groups = JsonBody.array();
@@ -98,7 +98,7 @@ record StatusApi(
         : WebResponse.json(503, json).header("Retry-After", "1");
   }
 
-  /** The first number whose slot belongs to the group. */
+  /** Finds a key that the group owns, by trying "0", "1" and so on. */
   private byte[] aKeyOf(int group) {
     SlotTable slots = service.slots();
     int number = 0;

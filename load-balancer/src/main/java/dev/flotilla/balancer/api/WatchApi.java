@@ -23,9 +23,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Changes of keys as server-sent events (WHATWG HTML, section 9.2). The changes of one message are
- * taken or lost together, so a client that goes on after the last id it has got misses nothing and
- * gets nothing twice.
+ * Changes of keys as server-sent events (WHATWG HTML, section 9.2). Each message is delivered
+ * atomically, so a client that resumes from its last event id sees every change exactly once.
  */
 final class WatchApi {
   /** Pause before a client reconnects. */

@@ -30,8 +30,8 @@ import tools.jackson.databind.node.ObjectNode;
  * after a restart, and not after its record was deleted.
  *
  * <p>A record that was refused gives its number back, unless another balancer has taken the next
- * one meanwhile. A number stays without a record only then, or when a balancer ends or a write has
- * an unknown outcome between the two steps.
+ * one meanwhile. Gaps occur only in that case, or when a balancer stops or a write has an unknown
+ * outcome between the two steps.
  */
 public final class RecordApi {
   private static final int MAX_BODY_BYTES = 1 << 20;
@@ -39,7 +39,7 @@ public final class RecordApi {
   private static final Logger LOG = LoggerFactory.getLogger(RecordApi.class);
   private static final byte[] LAST = "records.last".getBytes(StandardCharsets.US_ASCII);
 
-  /** Numbers tried before an append fails, when others have put records under such keys. */
+  /** Limits retries when a record's key already exists. */
   private static final int MAX_ATTEMPTS = 64;
 
   private static final long MAX_WAIT_SECONDS = 5;
@@ -121,7 +121,7 @@ public final class RecordApi {
     }
   }
 
-  /** Takes effect only while the number is the last one. */
+  /** Releases a number, unless a later one has been allocated. */
   private void giveBack(Pass pass, long id) {
     try {
       add(pass, -1, id - 1, id - 1);

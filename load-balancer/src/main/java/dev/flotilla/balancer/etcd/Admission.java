@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Admits every gRPC call at the gate. While the call runs, its {@link Pass} is in the gRPC context.
- * A call without room ends with {@code RESOURCE_EXHAUSTED} and etcd's text for it.
+ * A call over the limits fails with {@code RESOURCE_EXHAUSTED} and etcd's error text.
  */
 public final class Admission implements ServerInterceptor {
   /** The pass of the current call. The interceptor closes it. */
@@ -46,7 +46,7 @@ public final class Admission implements ServerInterceptor {
   public static final Status REFUSED =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
 
-  /** Of etcd's clients. */
+  /** The header in which etcd's clients send their token. */
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -76,7 +76,8 @@ public final class Admission implements ServerInterceptor {
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     AccessRules rules = gate.access().rules();
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    // A port with TLS requires a certificate. With access enabled, it also takes a token.
+    // A port with TLS requires a certificate. With authentication enabled, a token is accepted
+    // instead.
     if (rules.isOpen() && !CertificateCheck.isCaller(session)) {
       String advice = "show a client certificate, as with --cert and --key";
       return refuse(call, Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException());
@@ -127,7 +128,7 @@ public final class Admission implements ServerInterceptor {
           () -> !oneRequest || gate.permits(caller, needed),
           end);
     } catch (RuntimeException e) {
-      end.run(); // gRPC ends the call, and there is no listener to tell
+      end.run(); // no listener exists yet to release the pass
       throw e;
     }
   }
@@ -199,7 +200,7 @@ public final class Admission implements ServerInterceptor {
 
     @Override
     public void onHalfClose() {
-      // The call runs now, which may be days after its headers were admitted.
+      // Checks again: the call executes now, possibly long after its headers were admitted.
       if (!refused && !stillPermitted.getAsBoolean()) {
         refused = true;
         call.close(EtcdErrors.invalidToken().getStatus(), new Metadata());

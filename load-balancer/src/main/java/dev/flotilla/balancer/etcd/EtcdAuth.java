@@ -57,10 +57,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/**
- * Users and roles for etcd's clients. They are the cluster's: a change here holds at all ports, and
- * changes made elsewhere are seen here.
- */
+/** etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API. */
 final class EtcdAuth extends AuthGrpc.AuthImplBase {
   private final EtcdStore store;
   private final AccessControl access;
@@ -70,7 +67,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
     this.access = access;
   }
 
-  /** Clients with a password go on without when authentication is off. */
+  /** On "authentication is not enabled", etcd's clients continue without credentials. */
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
@@ -86,7 +83,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
               if (token.isPresent()) {
                 return AuthenticateResponse.newBuilder().setToken(token.get()).build();
               }
-              // Whoever has not logged in may send megabytes.
+              // Truncated, because the name is untrusted input.
               String name = JsonBody.shortened(request.getName());
               pass.audit().logInRefused(pass.caller(), "wrong password for " + name);
               throw EtcdErrors.error(
@@ -332,7 +329,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
         client);
   }
 
-  @SuppressWarnings("unchecked") // a builder builds what it was made from
+  @SuppressWarnings("unchecked") // toBuilder() preserves the message type
   private static <A extends Message> A withHeader(A response, ResponseHeader header) {
     FieldDescriptor field = response.getDescriptorForType().findFieldByName("header");
     return (A) response.toBuilder().setField(field, header).build();

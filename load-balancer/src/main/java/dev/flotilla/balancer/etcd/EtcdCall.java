@@ -37,7 +37,7 @@ record EtcdCall(Pass pass, @Nullable Deadline deadline, boolean needsLeader) {
   }
 
   /**
-   * Throws unless the client has a right for all these keys of a lease.
+   * Throws unless the client has permission for all these keys of a lease.
    *
    * @param right {@link Pass#mayRead} or {@link Pass#mayWrite}
    */

@@ -16,8 +16,8 @@ import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import io.grpc.stub.StreamObserver;
 
 /**
- * The members that clients see. It is this balancer alone, because clients go on with the addresses
- * of the list, and the nodes behind it speak another protocol.
+ * etcd's Cluster service. It lists this balancer as the only member: clients connect to the listed
+ * addresses, and the nodes do not serve etcd's API.
  */
 final class EtcdCluster extends ClusterGrpc.ClusterImplBase {
   private static final String UNSUPPORTED =

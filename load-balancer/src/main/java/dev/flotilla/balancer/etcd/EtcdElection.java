@@ -16,7 +16,7 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** Elections: locks whose key has a value, which everybody can see. */
+/** etcd's Election service. An election is a lock whose key holds the leader's value. */
 final class EtcdElection extends ElectionGrpc.ElectionImplBase {
   private static final String NOT_LEADER = "election: not leader";
 
@@ -65,7 +65,7 @@ final class EtcdElection extends ElectionGrpc.ElectionImplBase {
         client);
   }
 
-  /** Does nothing when the term is over. */
+  /** Does nothing if the caller is no longer the leader. */
   @Override
   public void resign(ResignRequest request, StreamObserver<ResignResponse> client) {
     EtcdCall call = EtcdCall.current();
@@ -84,7 +84,7 @@ final class EtcdElection extends ElectionGrpc.ElectionImplBase {
       return CompletableFuture.failedFuture(
           EtcdErrors.unknown("\"leader\" field must be provided"));
     }
-    // No key was created at -1: a term of 0 must not count as that of a missing key.
+    // Revision 0 would match a missing key; -1 never matches.
     long term = leader.getRev() == 0 ? -1 : leader.getRev();
     return queues.store.execute(
         QueueRequests.ifCreatedAt(leader.getKey(), term).addSuccess(operation).build(), call);

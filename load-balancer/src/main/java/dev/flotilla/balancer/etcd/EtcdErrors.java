@@ -5,9 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletionException;
 
-/**
- * Codes and texts of errors. Clients compare the texts with etcd's, so they match to the letter.
- */
+/** Codes and texts of errors. Clients compare the texts with etcd's, so they must match exactly. */
 final class EtcdErrors {
   static final String PREFIX = "etcdserver: ";
 
@@ -17,7 +15,7 @@ final class EtcdErrors {
     return error(Status.UNAVAILABLE, "no leader");
   }
 
-  /** Also when nobody knows whether a write took effect. Clients never repeat a write by itself. */
+  /** Also used for a write with an unknown outcome: clients do not retry writes automatically. */
   static StatusRuntimeException timedOut() {
     return error(Status.UNAVAILABLE, "request timed out");
   }
@@ -52,7 +50,7 @@ final class EtcdErrors {
     return error(Status.OUT_OF_RANGE, "mvcc: required revision has been compacted");
   }
 
-  /** What etcd can do and this store cannot. */
+  /** For etcd features that this store does not implement. */
   static StatusRuntimeException unsupported(String why) {
     return error(Status.UNIMPLEMENTED, why);
   }
@@ -62,7 +60,7 @@ final class EtcdErrors {
   }
 
   /**
-   * @param message of the state machine; etcd's own texts stand alone
+   * @param message detail from the state machine; omitted where the text must match etcd's
    */
   static StatusRuntimeException of(dev.flotilla.proto.mvcc.v1.Status status, String message) {
     return switch (status) {
@@ -88,7 +86,7 @@ final class EtcdErrors {
     };
   }
 
-  /** The answer to a command that the group did not execute, as far as anyone knows. */
+  /** The error for a command that failed or has an unknown outcome. */
   static StatusRuntimeException ofCommand(KvAnswer.Failed failed) {
     if (failed.outcome().isUnknown()) {
       return timedOut();
@@ -111,8 +109,8 @@ final class EtcdErrors {
   }
 
   /**
-   * As the lock and the election service say it: with one code, whatever went wrong. Only who wants
-   * to hear that there is no leader gets the code after which clients ask elsewhere.
+   * The error for the Lock and Election services, which report failures as UNKNOWN. A call that
+   * requires a leader keeps UNAVAILABLE, so that its client tries another endpoint.
    */
   static StatusRuntimeException ofLock(Throwable error, EtcdCall call) {
     Status status = statusOf(error);

@@ -7,7 +7,7 @@ import dev.flotilla.proto.health.v1.HealthGrpc;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
-/** Says that the server serves, which it does for as long as it answers. */
+/** The gRPC health service. Always reports the server as SERVING. */
 final class EtcdHealth extends HealthGrpc.HealthImplBase {
   @Override
   public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> client) {

@@ -6,10 +6,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * What clients know the store by.
+ * The cluster and member identity reported to etcd's clients.
  *
  * @param clusterId the same at all balancers; each group is an etcd cluster of its own
- * @param memberId a balancer's, which clients take for a member of the etcd cluster
+ * @param memberId identifies this balancer, which appears as an etcd member
  * @param clientUrl where clients reach the balancer
  */
 record EtcdIdentity(long clusterId, long memberId, String clientUrl) {
@@ -19,7 +19,7 @@ record EtcdIdentity(long clusterId, long memberId, String clientUrl) {
     return new EtcdIdentity(hash(cluster), hash(cluster + "/" + clientUrl), clientUrl);
   }
 
-  /** Never 0, which would mean that there is none. */
+  /** Never 0, which means "no id". */
   private static long hash(String text) {
     try {
       byte[] digest =

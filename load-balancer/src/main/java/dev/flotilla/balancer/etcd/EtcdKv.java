@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** Reads, writes and transactions. */
+/** etcd's KV service: reads, writes, transactions and compaction. */
 final class EtcdKv extends KVGrpc.KVImplBase {
   private final EtcdStore store;
   private final EventFeed feed;
@@ -80,7 +80,7 @@ final class EtcdKv extends KVGrpc.KVImplBase {
   }
 
   private CompletableFuture<TxnResponse> read(TxnRequest txn) {
-    // Comparisons alone are how a client asks whether it still has a lock.
+    // A compare-only transaction must be linearizable: clients use it to check lock ownership.
     boolean serializable =
         anyOperation(txn, RequestOp::hasRequestRange)
             && !anyOperation(

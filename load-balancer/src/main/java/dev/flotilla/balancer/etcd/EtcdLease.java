@@ -24,9 +24,9 @@ import dev.flotilla.proto.mvcc.v1.RevokeLease;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** Leases. */
+/** etcd's Lease service. */
 final class EtcdLease extends LeaseGrpc.LeaseImplBase {
-  /** A page of ids or keys has at most 1,000, mostly short ones. */
+  /** Estimated size of a page of up to 1,000 ids or keys. */
   private static final int PAGE_BYTES = 64 << 10;
 
   private final EtcdStore store;

@@ -9,7 +9,7 @@ import dev.flotilla.proto.etcd.v3.UnlockResponse;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.grpc.stub.StreamObserver;
 
-/** Locks. */
+/** etcd's Lock service. */
 final class EtcdLock extends LockGrpc.LockImplBase {
   private final LockQueues queues;
 
@@ -30,7 +30,7 @@ final class EtcdLock extends LockGrpc.LockImplBase {
         turn -> LockResponse.newBuilder().setHeader(turn.header()).setKey(turn.key()).build());
   }
 
-  /** A key that is gone is fine. */
+  /** Succeeds even if the key no longer exists. */
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> client) {
     EtcdCall call = EtcdCall.current();

@@ -22,7 +22,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** The state of the store, for people and their tools. */
+/** etcd's Maintenance service: status, hashes and alarms. */
 final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
   private final EtcdStore store;
 
@@ -35,7 +35,7 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
     UnaryResponse.send(readStatus(EtcdCall.current()::options), client);
   }
 
-  /** Without a leader, it is the state that some replica has, with an error in the answer. */
+  /** Without a leader, returns the status of any replica and lists the error in the response. */
   CompletableFuture<StatusResponse> readStatus(Supplier<CallOptions> options) {
     return store
         .state(options.get())
@@ -50,7 +50,7 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
   }
 
   private StatusResponse.Builder status(MvccAnswer.Read state) {
-    // Clients take a size of 0, which is left out of JSON, for an error.
+    // JSON omits a size of 0, which clients treat as an error.
     long bytes = Math.max(1, state.result().getState().getBytes());
     return StatusResponse.newBuilder()
         .setHeader(store.header(state))
@@ -62,7 +62,7 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
         .setRaftTerm(state.term());
   }
 
-  /** There are no alarms. A full disk is an error of the writes that it refuses. */
+  /** There are no alarms. A full disk is reported as an error on each write. */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {

@@ -29,12 +29,12 @@ import java.util.stream.Stream;
 /** etcd's gRPC services over one group with an ordered keyspace. */
 public final class EtcdServices implements AutoCloseable {
   /**
-   * The version that clients are told. Some use progress requests from this one on, because older
-   * ones answered them too early.
+   * The etcd version reported to clients. Some clients require it for progress requests, which
+   * older versions answered too early.
    */
   public static final String VERSION = "3.4.31";
 
-  /** How long the keys of waiting calls may take to leave their queues. */
+  /** How long closing waits for the keys of lock waiters to be deleted. */
   private static final int CLOSE_SECONDS = 1;
 
   private final EtcdMaintenance maintenance;
@@ -43,9 +43,9 @@ public final class EtcdServices implements AutoCloseable {
   private final List<ServerServiceDefinition> definitions;
 
   /**
-   * @param clusterId of this cluster, from which clients get a number
+   * @param clusterId hashed into the numeric cluster id that clients see
    * @param clientUrl where clients reach this balancer's etcd port, such as {@code
-   *     http://10.0.0.1:2379}; clients that ask for the members go on with it
+   *     http://10.0.0.1:2379}; advertised in the member list
    * @param access users and roles, which clients may change here too
    * @param loop an event loop: it runs tasks one after another
    * @param network that the server of these services uses
@@ -105,8 +105,8 @@ public final class EtcdServices implements AutoCloseable {
   }
 
   /**
-   * Ends all watches and calls that wait. Waits until the calls' keys have left their queues: a
-   * client that goes on renewing its lease would otherwise get a lock and not know it.
+   * Ends all open calls and waits until the keys of lock waiters are deleted. Otherwise a client
+   * that keeps renewing its lease would acquire a lock without knowing it.
    */
   @Override
   public void close() {

@@ -15,10 +15,10 @@ import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The group that keeps the data. Futures fail with etcd's errors.
+ * Sends commands and queries to the mvcc group. Futures fail with etcd's errors.
  *
- * <p>Whatever a client wants is executed with its {@link EtcdCall}, and only if the client has the
- * rights. The methods with {@link CallOptions} are for the balancer's own requests.
+ * <p>The methods with an {@link EtcdCall} check the client's permissions. The methods with {@link
+ * CallOptions} are for the balancer's own requests.
  */
 record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   /** Requests above this size are refused, as by etcd. */
@@ -67,7 +67,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
   }
 
-  /** Asks the leader. */
+  /** Reads linearizably. */
   CompletableFuture<MvccAnswer.Read> read(Query query, CallOptions options) {
     return read(new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
   }
@@ -97,7 +97,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
             });
   }
 
-  /** Reads the newest revision, and what else the store says of itself. */
+  /** Reads the store's current revision, size and hash. */
   CompletableFuture<MvccAnswer.Read> state(CallOptions options) {
     return read(STATE, options);
   }

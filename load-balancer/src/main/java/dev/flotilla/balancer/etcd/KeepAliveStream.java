@@ -6,18 +6,18 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
 /**
- * One client's stream of renewals, often of all its leases. Everything happens on the loop, and
- * answers have the order of the requests.
+ * One client's stream of lease renewals. State is confined to the event loop. Responses are sent in
+ * request order.
  */
 final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     implements StreamObserver<LeaseKeepAliveRequest> {
-  /** Renewals that one stream may have without an answer. */
+  /** Maximum number of unanswered renewals per stream. */
   private static final int MAX_STREAM_RENEWALS = 1_000;
 
   private final LeaseRenewals renewals;
   private int unanswered;
 
-  /** Requests that the client may send once it has read more answers. */
+  /** Flow-control credits held back until the client reads more responses. */
   private int withheld;
 
   private boolean halfClosed;
@@ -90,13 +90,13 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     loop.execute(this::end);
   }
 
-  /** A renewal fails by itself when there is no leader. */
+  /** No periodic leader check is needed: each renewal fails without a leader. */
   @Override
   boolean needsLeader() {
     return false;
   }
 
-  /** Clients connect again after this code only, and then go on renewing. */
+  /** Always uses UNAVAILABLE, the only code on which clients reconnect and keep renewing. */
   @Override
   void fail(Status reason) {
     super.fail(Status.UNAVAILABLE.withDescription(reason.getDescription()));

@@ -16,9 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a client who leads, and then every change of the leader or of its value. It watches the
- * leader's key. When that goes, it looks up who was the oldest at that revision, so it misses
- * nobody. Everything happens on the loop.
+ * Streams an election's current leader, then every change of the leader or its value. Watches the
+ * leader's key. When the key is deleted, reads the oldest key at that revision, so no leader is
+ * skipped. State is confined to the event loop.
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;
@@ -40,11 +40,11 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   }
 
   /**
-   * @param revision at which the leader is wanted; 0 = now
+   * @param revision at which to read the leader; 0 = current
    */
   private void lookUp(long revision) {
     RangeRequest oldest = QueueRequests.oldest(name).setRevision(revision).build();
-    // The state comes first: nothing before its revision can be missing in the range.
+    // Reads the state first, so that the range read is at least as recent.
     store
         .state(call.options())
         .thenCompose(now ->
@@ -71,7 +71,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   }
 
   /**
-   * @param led whether the interval is the leader's key, and not those of all who may become leader
+   * @param led true if the interval is the leader's key, false if it is the election's prefix
    */
   private void watch(KeyInterval interval, boolean led, long from, MvccAnswer.Read now) {
     Watcher next =

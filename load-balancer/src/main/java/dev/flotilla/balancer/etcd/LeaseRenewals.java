@@ -15,14 +15,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers the renewals of all clients. One command is under way at a time, and the next one has all
- * that came meanwhile, so the log gets few entries however many leases there are.
+ * Batches the lease renewals of all clients. One command is in flight at a time, and the next
+ * contains the renewals queued meanwhile. This keeps the number of log entries small.
  */
 final class LeaseRenewals {
-  /** Attempts of a command that the group has no room for; 50 ms apart. */
+  /** Attempts per command while the group is overloaded, 50 ms apart. */
   private static final int MAX_ATTEMPTS = 20;
 
-  /** Leases that one command renews. */
+  /** Maximum number of leases per command. */
   private static final int MAX_RENEWALS = 10_000;
 
   private record Renewal(long lease, CompletableFuture<LeaseKeepAliveResponse> answer) {}
@@ -66,7 +66,8 @@ final class LeaseRenewals {
         store.execute(Command.newBuilder().setRenewLeases(renew).build(), CallOptions.DEFAULT),
         (answer, error) -> {
           if (error != null && isOverloaded(error) && ++attempts < MAX_ATTEMPTS) {
-            // An error ends streams, and all their clients would connect again at once.
+            // Retries, because an error would end the streams and all clients would reconnect at
+            // once.
             batch.reversed().forEach(waiting::addFirst);
             loop.retry(this::sendNext);
             return;

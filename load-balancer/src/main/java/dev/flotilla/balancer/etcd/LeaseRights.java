@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Whoever revokes a lease, or attaches a key to it, must be allowed to write all its keys, as in
- * etcd. The keys are read before the command: one that is attached meanwhile is not seen.
+ * Revoking a lease or attaching a key to it requires write permission for all its keys, as in etcd.
+ * The check runs before the command, so it misses keys attached in between.
  */
 final class LeaseRights {
   /** Each lease of a command costs a read. */

@@ -7,12 +7,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** What the calls that wait for locks and elections share. Used on the loop only. */
+/** State shared by all {@link LockWaiter}s. Confined to the event loop. */
 final class LockQueues {
   private static final int MAX_GRANTED = 10_000;
   private static final int MAX_REMOVALS = 60;
 
-  /** Writes under way; the group remembers the results of so many. */
+  /** Maximum number of writes in flight: the group keeps this many results for deduplication. */
   private static final int MAX_WRITES = 1_024;
 
   static final long RETRY_NANOS = 1_000_000_000L;
@@ -20,13 +20,12 @@ final class LockQueues {
   final EtcdStore store;
   final OpenCalls calls;
 
-  /** Numbers the writes. One whose answer was lost is sent again, and takes effect once. */
+  /** Assigns sequence numbers, so that a retried write takes effect once. */
   final ClientSession session;
 
-  /** Ends when every removal so far was tried once. */
   private CompletableFuture<Void> removals = CompletableFuture.allOf();
 
-  /** Keys whose call has succeeded here, with their create_revision; the newest ones. */
+  /** The create_revision of each lock key that this balancer granted recently. */
   private final Map<ByteString, Long> granted = new LinkedHashMap<>();
 
   LockQueues(OpenCalls calls) {
@@ -48,8 +47,8 @@ final class LockQueues {
   }
 
   /**
-   * Removes the key of a call that has given up, unless another call has claimed it since. Repeated
-   * for a while, because such a key would get the lock and nobody would know.
+   * Deletes the key of an abandoned call, unless another call has rewritten it. Retries on failure,
+   * because an orphaned key would acquire the lock and block other waiters.
    */
   void removeKey(ByteString key, long writtenAt) {
     removeKey(key, writtenAt, MAX_REMOVALS);
@@ -72,7 +71,7 @@ final class LockQueues {
     removals = CompletableFuture.allOf(removals, removal);
   }
 
-  /** Ends when every removal so far was tried once. */
+  /** Completes when every removal started so far has been attempted once. */
   CompletableFuture<Void> removals() {
     return removals;
   }

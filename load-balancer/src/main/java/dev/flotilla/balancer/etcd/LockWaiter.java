@@ -24,13 +24,13 @@ import java.util.function.Function;
 
 /**
  * A call that waits for a lock or an election. It puts its key, then waits until no older key is
- * left. Everything happens on the loop.
+ * left. State is confined to the event loop.
  *
- * <p>The key goes when the call ends without success. But a client that lost its connection may
- * have asked again with the same lease, and got the lock with the same key. So every call that
- * finds its key present writes it again, and only the call that wrote it last removes it. Only a
- * call for what this balancer has granted before writes nothing. A key that had the lock when the
- * call came stays however the call ends, because its client may rely on it.
+ * <p>The key is deleted when the call ends without success. But a client that lost its connection
+ * may have retried with the same lease and acquired the lock with the same key. So every call that
+ * finds its key present writes it again, and only the call that wrote it last removes it. The
+ * rewrite is skipped if this balancer has already granted the lock to that key. A key that held the
+ * lock before the call is never deleted, because its client may rely on it.
  */
 final class LockWaiter<A> extends OpenCall<A> {
   /**
@@ -39,10 +39,10 @@ final class LockWaiter<A> extends OpenCall<A> {
    */
   record Turn(ByteString key, long createRevision, long lease, ResponseHeader header) {}
 
-  /** Of a write whose outcome is unknown; a second apart. */
+  /** Attempts of a write whose outcome is unknown, one second apart. */
   private static final int MAX_ATTEMPTS = 60;
 
-  /** Time to live of the lease that a call without one gets. Nobody renews it. */
+  /** Time to live of the lease created for a call without one. It is never renewed. */
   private static final int LEASE_SECONDS = 60;
 
   private final LockQueues queues;
@@ -58,18 +58,18 @@ final class LockWaiter<A> extends OpenCall<A> {
   /** Revision at which this call wrote the key; 0 = it did not, or must leave the key alone. */
   private long writtenAt;
 
-  /** Whether another call has made the key, and may have got the lock with it. */
+  /** Whether another call created the key and may hold the lock with it. */
   private boolean shared;
 
-  /** Whether the answer to the last write may be as old as its first attempt. */
+  /** Whether the last write was retried. Its result may then be stale. */
   private boolean repeated;
 
   private boolean waited;
 
   /**
-   * Made while the call is received.
+   * Must be called from the gRPC service method.
    *
-   * @param lease 0 = one is made
+   * @param lease 0 = create a lease
    * @param expired text of the error when the lease ends while the call waits
    */
   LockWaiter(
@@ -159,7 +159,7 @@ final class LockWaiter<A> extends OpenCall<A> {
       removeKey();
       return;
     }
-    // Asked once: a right that is lost later must not hide what became of the first attempt.
+    // Authorised only once: a permission revoked later must not hide the first attempt's outcome.
     loop.whenDone(
         store.authorise(Command.newBuilder().setTxn(txn).build(), call),
         (_, error) -> {
@@ -170,14 +170,14 @@ final class LockWaiter<A> extends OpenCall<A> {
           } else if (queues.session.begin() instanceof CallerIdentity number) {
             write(txn.build(), number, MAX_ATTEMPTS, then);
           } else {
-            loop.retry(() -> write(txn, then)); // too many others are under way
+            loop.retry(() -> write(txn, then)); // too many writes in flight
           }
         });
   }
 
   /**
-   * Sends a write until its outcome is known, also when the call has ended meanwhile: a key that
-   * was written unnoticed would get the lock, and nobody would know.
+   * Retries a write until its outcome is known, even after the call has ended. Otherwise an
+   * orphaned key could acquire the lock.
    */
   private void write(
       TxnRequest txn,
@@ -269,7 +269,7 @@ final class LockWaiter<A> extends OpenCall<A> {
     waited = true;
     if (own.isEmpty() || own.getFirst().getCreateRevision() != createRevision) {
       writtenAt = 0;
-      enter(); // which fails if the lease has ended
+      enter(); // fails if the lease has expired
     } else if (before.isEmpty()) {
       succeed(store.header(answer));
     } else {
@@ -324,7 +324,7 @@ final class LockWaiter<A> extends OpenCall<A> {
       removeKey();
       return;
     }
-    writtenAt = 0; // from now on the key is the client's
+    writtenAt = 0; // the client now owns the key
     end();
     queues.noteGranted(key, createRevision);
     client.onNext(response.apply(new Turn(key, createRevision, lease, header)));

@@ -13,7 +13,7 @@ import dev.flotilla.proto.health.v1.HealthGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.Map;
 
-/** The level that a client needs for each method. Its keys are checked besides. */
+/** The privilege level required by each method. Key permissions are checked separately. */
 public final class MethodLevels {
   private static final Map<String, Level> BY_SERVICE =
       Map.of(
@@ -27,7 +27,7 @@ public final class MethodLevels {
           MaintenanceGrpc.SERVICE_NAME, Level.OPERATE,
           AuthGrpc.SERVICE_NAME, Level.ADMIN);
 
-  /** Where a method needs less than others of its service. */
+  /** Methods that require a lower level than their service. */
   private static final Map<String, Level> BY_METHOD =
       Map.of(
           AuthGrpc.getAuthenticateMethod().getFullMethodName(), Level.ANYONE,

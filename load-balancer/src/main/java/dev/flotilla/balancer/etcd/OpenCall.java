@@ -16,7 +16,7 @@ abstract class OpenCall<A> {
   boolean ended;
   private final OpenCalls calls;
 
-  /** Must run while the call is received: gRPC takes handlers only then. */
+  /** Must be called from the service method: gRPC rejects handlers that are set later. */
   OpenCall(OpenCalls calls, EtcdCall call, StreamObserver<A> client) {
     this.calls = calls;
     this.store = calls.store;

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Calls that stay open. They end when the services close, and those whose clients want it also when
- * there is no leader. All methods must be called on the loop.
+ * Tracks long-lived calls. Ends all of them on shutdown, and those that require a leader when there
+ * is none. All methods must be called on the event loop.
  */
 final class OpenCalls {
   private static final long TICK_NANOS = 1_000_000_000L;
@@ -73,7 +73,7 @@ final class OpenCalls {
     return EtcdErrors.error(Status.UNAVAILABLE, "server stopped").getStatus();
   }
 
-  /** Ends all calls, and those that still come. */
+  /** Ends all calls and rejects new ones. */
   void close() {
     closed = true;
     List.copyOf(calls).forEach(call -> call.fail(stopped()));

@@ -11,8 +11,8 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 
 /**
- * The keys and transactions of locks and elections, as etcd's client libraries make them. Everybody
- * who wants the lock NAME has a key {@code NAME/LEASE}, and the oldest key has the lock.
+ * The keys and transactions of locks and elections, as etcd's client libraries make them. Each
+ * contender for the lock NAME writes a key {@code NAME/LEASE}, and the oldest key has the lock.
  */
 final class QueueRequests {
   private static final ByteString SLASH = ByteString.copyFromUtf8("/");
@@ -35,7 +35,7 @@ final class QueueRequests {
         .setLimit(1);
   }
 
-  /** The newest key that is older than one with this revision. */
+  /** The predecessor in the queue: the newest key created before this revision. */
   static RangeRequest.Builder before(ByteString name, long createRevision) {
     return RangeCall.prefix(prefix(name))
         .setSortTarget(SortTarget.CREATE)

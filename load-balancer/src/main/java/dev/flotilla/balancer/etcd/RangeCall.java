@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a range in pages, all at one revision, each with memory reserved for it. */
 final class RangeCall {
-  /** What a page has at most, apart from a last value that is larger. */
+  /** Size limit of a page. Its last value may exceed the limit. */
   private static final int PAGE_BYTES = 1 << 20;
 
-  /** The first page is small, and limited by the number of calls. Most ranges have no other. */
+  /** Size limit of the first page, which needs no memory reservation. Most ranges fit in it. */
   private static final int SMALL_BYTES = 16 << 10;
 
   private static final int MAX_ATTEMPTS = 3;
@@ -33,7 +33,7 @@ final class RangeCall {
   private long bytes;
   private long reservedBytes;
 
-  /** Of the first page: what came later is not in the answer. */
+  /** The header of the first page, which fixes the revision of the whole response. */
   private @Nullable ResponseHeader header;
 
   private long index;
@@ -53,7 +53,7 @@ final class RangeCall {
     return read(store, call, range, MAX_ATTEMPTS);
   }
 
-  /** Compaction may overtake a long read of the newest state, which then begins anew. */
+  /** Restarts a read of the current state if its revision is compacted between two pages. */
   private static CompletableFuture<RangeResponse> read(
       EtcdStore store, EtcdCall call, RangeRequest range, int attemptsLeft) {
     RangeCall reading = new RangeCall(store, call, range);

@@ -22,26 +22,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One client's stream with any number of watches. Its requests are handled one at a time, so
- * answers keep their order. Everything happens on the feed's loop.
+ * answers keep their order. State is confined to the feed's event loop.
  */
 final class WatchStream extends OpenCall<WatchResponse> implements StreamObserver<WatchRequest> {
-  /** Smaller messages are limited by their number: few wait until the client is not ready. */
+  /** Messages up to this size need no memory reservation; flow control limits their number. */
   private static final int SMALL_BYTES = 16 << 10;
 
-  /** Counted for a larger message, which might never find room. */
+  /** Caps the reservation per message, because a larger one might never be granted. */
   private static final int MAX_COUNTED_BYTES = 4 << 20;
 
-  /** For a watch, beside its keys. */
+  /** Estimated memory per watch, excluding its keys. */
   private static final int WATCH_BYTES = 256;
 
-  /** Clients know it by this text, which is how etcd's server prints its own error. */
+  /** etcd's exact text, which clients compare. */
   private static final String PERMISSION_DENIED =
       "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
-  /** The id in answers that are about no watch. */
+  /** The watch id of responses that belong to no single watch. */
   private static final long NO_WATCH = -1;
 
-  /** Pause after which a quiet watch that wants progress notifications gets one. */
+  /** Interval of progress notifications for an idle watch that requested them. */
   private static final long PROGRESS_NANOS = 600_000_000_000L;
 
   private final ReplyBudget.Account unread;
@@ -49,13 +49,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private final Runnable progressCheck = this::checkProgress;
   private long nextId;
 
-  /** Whether the client may not send the next request yet. */
+  /** Whether reading the next request is deferred until the client is ready. */
   private boolean requestDue;
 
-  /** Of a large message that the client has not taken yet. */
+  /** Bytes reserved for large messages that the client has not read yet. */
   private int unreadBytes;
 
-  /** Whether the clients of this process leave too much unread for another large message. */
+  /** Whether the process-wide budget for unread messages is exhausted. */
   private boolean lacksRoom;
 
   /** The revision that all watches must have reached for the next progress message; 0 = none. */
@@ -81,7 +81,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     final long id;
     final WatchCreateRequest request;
 
-    /** Whether it has been sent nothing since {@code quietSinceNanos}. */
+    /** Whether no event was sent since {@code quietSinceNanos}. */
     boolean quiet;
 
     long quietSinceNanos;
@@ -156,7 +156,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
   @Override
   public void onNext(WatchRequest request) {
-    // A request may have megabytes. Only what is counted waits for the loop.
+    // A request can be megabytes large, so queued tasks capture only the fields they need.
     long cancelled = request.getCancelRequest().getWatchId();
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(request.getCreateRequest());
@@ -170,7 +170,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
-  /** The client says no more; its watches go on. */
+  /** The client has half-closed the stream; its watches continue. */
   @Override
   public void onCompleted() {}
 
@@ -179,7 +179,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     loop.execute(this::end);
   }
 
-  /** Takes the next request once the client has room for its answer. */
+  /** Reads the next request once the client can receive the response. */
   private void takeNext() {
     requestDue = !client.isReady();
     if (!requestDue) {
@@ -202,8 +202,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   /**
-   * Asks for the newest revision. Without a leader it asks until there is one, unless the client
-   * wants an error: the stream's other watches go on meanwhile.
+   * Reads the current revision. Retries while there is no leader, unless the call requires one. The
+   * stream's other watches continue meanwhile.
    */
   private void withState(Consumer<MvccAnswer.Read> then) {
     loop.whenDone(
@@ -303,8 +303,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   /**
-   * One large value may be watched by many, and each message has a copy of it. When there is no
-   * room, the stream's watches wait for a moment and then read the events again.
+   * Reserves memory for a large message, because each watcher of a value gets its own copy. On
+   * failure the stream's watches pause briefly, then read the events again.
    */
   private boolean holdRoom(int bytes) {
     if (bytes <= SMALL_BYTES) {
@@ -377,7 +377,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
-  /** Tells quiet watches that want it how far they have come. */
+  /** Sends progress notifications to idle watches that requested them. */
   @Override
   void tick(long nowNanos) {
     for (Watch watch : watches.values()) {
@@ -394,7 +394,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
-  // ---- the end ----
+  // ---- resuming and closing ----
 
   private void ready() {
     if (ended) {
@@ -407,10 +407,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     List.copyOf(watches.values()).forEach(feed::resume);
   }
 
-  /**
-   * Ends the stream. Whatever went wrong, its client should connect again and resume, which it does
-   * only after this code.
-   */
+  /** Always uses UNAVAILABLE, the only code on which clients reconnect and resume. */
   @Override
   void fail(Status reason) {
     super.fail(Status.UNAVAILABLE.withDescription(reason.getDescription()));

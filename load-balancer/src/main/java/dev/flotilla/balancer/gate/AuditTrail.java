@@ -16,11 +16,11 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Writes down who did what, a line of JSON each: refused log-ins, denied operations and
- * administrative actions always, reads and writes by choice. It has keys and never values.
+ * The audit log, one JSON line per event. Failed logins, denied operations and administrative
+ * actions are always logged; reads and writes optionally. Keys are logged, values never.
  *
- * <p>Lines wait in a bounded queue, so a slow disk delays nobody. One that finds no room is counted
- * and lost, or, if the log is required, what it is about is refused. Thread-safe.
+ * <p>Lines wait in a bounded queue, so a slow disk delays no request. When the queue is full, the
+ * line is dropped and counted; if the log is required, the action is refused. Thread-safe.
  */
 public final class AuditTrail implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AuditTrail.class);
@@ -29,20 +29,20 @@ public final class AuditTrail implements AutoCloseable {
   private static final long RETRY_MILLIS = 1_000;
   private static final long CLOSE_MILLIS = 1_000;
 
-  /** More denials of one caller in a second say nothing new, and would push out older lines. */
+  /** Per caller. A flood of denials would rotate older lines out of the log. */
   private static final int MAX_DENIALS_PER_SECOND = 20;
 
-  /** Of a key that is written down. */
+  /** Longer keys are truncated. */
   private static final int MAX_KEY_BYTES = 1 << 10;
 
-  /** Of a transaction, which may have thousands. */
+  /** Keys logged per transaction, which may have thousands. */
   private static final int MAX_KEYS = 128;
 
-  // Any user can cause denials. Long ones would push all other lines out of the log's files.
+  // Lower limits for denials: any user can cause them and could flood the log.
   private static final int MAX_DENIAL_KEYS = 4;
   private static final int MAX_DENIAL_BYTES = 128;
 
-  /** Which permitted operations are written down. */
+  /** Which permitted operations are logged. */
   public enum Operations {
     @JsonProperty("none")
     NONE,
@@ -53,16 +53,16 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /**
-   * @param required whether an action is refused when it cannot be written down
+   * @param required whether an action is refused when it cannot be logged
    */
   public record Options(Operations operations, boolean required) {
     public static final Options DEFAULT = new Options(Operations.NONE, false);
   }
 
-  /** Where lines go. */
+  /** The destination of audit lines. */
   public interface Sink {
     /**
-     * @throws IOException when the line was not written; it is then offered again
+     * @throws IOException when the line was not written; it is then retried
      */
     void write(String line) throws IOException;
   }
@@ -84,13 +84,13 @@ public final class AuditTrail implements AutoCloseable {
     writer.start();
   }
 
-  /** Somebody's credentials were nobody's. */
+  /** Logs a failed authentication. */
   public void logInRefused(Caller caller, String reason) {
     denied(caller, event("log-in-refused", caller.name()).put("text", reason));
   }
 
   /**
-   * A caller lacks a right.
+   * Logs a denied request.
    *
    * @param text the operation, or the path
    */
@@ -109,7 +109,7 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /**
-   * An administrative action.
+   * Logs an administrative action.
    *
    * @param text such as {@code step-down g1}
    * @param result what happened, in one sentence
@@ -118,7 +118,7 @@ public final class AuditTrail implements AutoCloseable {
     offer(event("admin", caller.name()).put("text", text).put("result", result));
   }
 
-  /** What this balancer sees happen to a node or group, with the fields that nodes use. */
+  /** Logs a cluster event observed by this balancer, in the same format as nodes do. */
   public void cluster(ClusterEvent event) {
     ObjectNode line =
         JSON.createObjectNode()
@@ -133,7 +133,7 @@ public final class AuditTrail implements AutoCloseable {
     offer(line.put("text", event.text()));
   }
 
-  /** Whether permitted operations are written down. */
+  /** Whether permitted operations are logged. */
   boolean wants(boolean writes) {
     return switch (options.operations) {
       case NONE -> false;
@@ -143,7 +143,7 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /**
-   * Writes down a permitted operation before it is executed.
+   * Logs a permitted operation before it is executed.
    *
    * @return false when it must be refused
    */
@@ -156,7 +156,7 @@ public final class AuditTrail implements AutoCloseable {
     return taken || !options.required;
   }
 
-  /** Whether an administrative action must be refused, because it could not be written down. */
+  /** Whether an administrative action must be refused, because it cannot be logged. */
   public boolean refuses() {
     return options.required && (failing || lines.remainingCapacity() == 0);
   }
@@ -168,7 +168,7 @@ public final class AuditTrail implements AutoCloseable {
         .put("caller", caller);
   }
 
-  /** Long keys are cut. Keys that are no text are in base64, in a list of their own. */
+  /** Adds the keys, truncated. Keys that are not UTF-8 go into a separate list, as base64. */
   private static ObjectNode withKeys(
       ObjectNode event, List<ByteString> keys, int maxKeys, int maxKeyBytes) {
     if (keys.size() > maxKeys) {
@@ -229,7 +229,7 @@ public final class AuditTrail implements AutoCloseable {
     }
   }
 
-  /** Writes what waits, for a second at most. */
+  /** Flushes the queue, waiting at most one second. */
   @Override
   public void close() {
     writer.interrupt();

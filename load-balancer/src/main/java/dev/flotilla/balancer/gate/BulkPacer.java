@@ -4,9 +4,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * Slows callers that read large values in bulk, while the balancer has other requests to serve.
- * Limits on memory do not protect those: a reader that is fast enough stays within its share and
- * still takes all the processor. An otherwise idle balancer slows nobody. Thread-safe.
+ * Throttles bulk reads of large values while the balancer is busy. Memory limits are not enough: a
+ * fast reader can stay within its quota and still use all processor time. Thread-safe.
  */
 final class BulkPacer {
   static final long CALLER_BYTES_PER_SECOND = 8 << 20;
@@ -30,7 +29,7 @@ final class BulkPacer {
     requests.increment();
   }
 
-  /** Books so many bytes for the caller, and returns how long it must wait before it reads them. */
+  /** Charges the bytes to the caller and returns the delay before it may read them. */
   synchronized long delayNanos(Usage caller, int bytes) {
     long now = nanoTime.getAsLong() - originNanos;
     double seconds = (double) (now - countedSinceNanos) / SECOND_NANOS;

@@ -5,14 +5,14 @@ import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import org.jspecify.annotations.Nullable;
 
-/** Who sends requests, and from where. Thread-safe. */
+/** The identity and address of a request's sender. Thread-safe. */
 public final class Caller {
   final Usage usage;
   private final String address;
   private final @Nullable Principal principal;
   private volatile Resolved resolved = new Resolved(AccessRules.OPEN, Permissions.NONE);
 
-  /** What the rules of some time say about this caller. */
+  /** The caller's permissions, cached for one version of the rules. */
   private record Resolved(AccessRules rules, Permissions permissions) {}
 
   Caller(Usage usage, String address, @Nullable Principal principal) {
@@ -25,7 +25,7 @@ public final class Caller {
     return address;
   }
 
-  /** Null = has not logged in. */
+  /** Null when the caller is not authenticated. */
   public @Nullable Principal principal() {
     return principal;
   }
@@ -35,14 +35,14 @@ public final class Caller {
     return principal == null ? address : principal.user() + "@" + address;
   }
 
-  /** Whether the caller is known by a certificate that is no operator's. */
+  /** Whether the caller authenticated with a non-admin certificate. */
   boolean isByLesserCertificate() {
     return principal != null
         && principal.credential().isEmpty()
         && !principal.roles().contains(AccessRules.ROOT);
   }
 
-  /** Whether the caller has logged in with something that is no longer valid. */
+  /** Whether the caller's credential is no longer valid. */
   public boolean hasExpired() {
     return principal != null && !principal.isValid();
   }

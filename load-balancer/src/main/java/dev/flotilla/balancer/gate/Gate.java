@@ -24,20 +24,20 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Admits requests of callers and passes their operations to the groups. Thread-safe. */
+/** Admission control: checks permissions, sizes and quotas of all requests. Thread-safe. */
 public final class Gate {
   /** Requests and values up to this size are limited by their number only. */
   public static final int SMALL_BYTES = KvRequest.Get.INLINE_BYTES;
 
-  /** Every caller's share has room for the largest request of any protocol. */
+  /** The minimum memory quota per caller. It fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 16 << 20;
 
   private static final int MAX_CALLER_QUERIES = 64;
 
-  /** More queries of a caller, but only for pages that everybody may see: health probes. */
+  /** Extra queries per caller, reserved for public endpoints such as health probes. */
   private static final int PROBE_RESERVE = 16;
 
-  /** Calls that mostly wait, such as watches. Each takes some kilobytes. */
+  /** Limit of long-lived calls, such as watches. Each uses a few kilobytes. */
   private static final int MAX_WAITING = 40_000;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
@@ -53,7 +53,7 @@ public final class Gate {
   private final AccessControl access;
   private final AuditTrail audit;
 
-  /** Of callers with open connections or a rate in use, by name. Guarded by itself. */
+  /** Usage by caller name, kept while it has connections or rate state. Guarded by itself. */
   private final Map<String, Usage> usages = new HashMap<>();
 
   /** When idle usages were last removed. Guarded by {@link #usages}. */
@@ -99,15 +99,17 @@ public final class Gate {
     return audit;
   }
 
-  /** The caller behind a new connection. Call {@link #disconnect} when it closes. */
+  /**
+   * Registers the anonymous caller of a new connection. Call {@link #disconnect} when it closes.
+   */
   public Caller connect(String address) {
     return connect(address, null);
   }
 
   /**
-   * A caller that has logged in, or not. A user's share is the same from all addresses.
+   * Registers a caller. All addresses of a user share one quota.
    *
-   * @param principal null = has not logged in
+   * @param principal null = not authenticated
    */
   public Caller connect(String address, @Nullable Principal principal) {
     String name = principal == null ? address : "user " + principal.user();
@@ -133,8 +135,8 @@ public final class Gate {
   }
 
   /**
-   * Whether a caller may use a service that needs this level. With certificates, only those of
-   * operators open the higher levels, also while no user needs a token.
+   * Whether the caller has this level. A non-admin certificate never gets {@code OPERATE} or higher
+   * while authentication is disabled.
    */
   public boolean permits(Caller caller, Level needed) {
     AccessRules rules = access.rules();
@@ -143,7 +145,7 @@ public final class Gate {
         : caller.permissions(rules).includes(needed);
   }
 
-  /** Why a caller may not execute an operation now; null = it may. */
+  /** Checks permissions and the rate limit. Returns the refusal, or null if allowed. */
   KvAnswer.@Nullable Failed authorise(Caller caller, KvRequest request) {
     AccessRules rules = access.rules();
     boolean noted = audit.wants(request.command());
@@ -160,7 +162,7 @@ public final class Gate {
 
   KvAnswer.@Nullable Failed authorise(Caller caller, MvccRequest request) {
     AccessRules rules = access.rules();
-    // A compaction is an administrative action, and those are always written down.
+    // Compaction is an administrative action, so it is always audited.
     boolean noted =
         request instanceof MvccRequest.Execute write
             ? write.command().hasCompact() || audit.wants(true)
@@ -176,7 +178,7 @@ public final class Gate {
             () -> OperationKeys.of(request));
   }
 
-  /** A watch counts against no rate: etcd's clients give up for good a watch that is refused. */
+  /** Watches are not rate-limited, because etcd's clients never retry a refused watch. */
   KvAnswer.@Nullable Failed authoriseWatch(Caller caller, KeyInterval keys) {
     AccessRules rules = access.rules();
     List<ByteString> first = List.of(keys.start());
@@ -222,7 +224,7 @@ public final class Gate {
     return enter(caller, limits.maxOperations());
   }
 
-  /** Admits one more operation of a batch. Batches leave room for requests that come meanwhile. */
+  /** Admits one more operation of a batch. Batches may use only half of the limit. */
   @Nullable Pass enterBatch(Caller caller) {
     return enter(caller, limits.maxOperations() / 2);
   }
@@ -241,8 +243,8 @@ public final class Gate {
   }
 
   /**
-   * Admits a call that mostly waits, such as a watch; null when too many do. It needs none of the
-   * caller's operations: clients that are refused a watch give up.
+   * Admits a long-lived call, such as a watch; null when too many are open. It does not count
+   * against the operation limit, because clients never retry a refused watch.
    */
   public @Nullable Pass enterToWait(Caller caller) {
     Pass pass = new Pass(this, caller, Pass.Counted.NOTHING);
@@ -288,7 +290,7 @@ public final class Gate {
     caller.usage.operations.decrementAndGet();
   }
 
-  /** Why an operation cannot be executed, whatever the state of its key; null = it can. */
+  /** Validates key and value sizes. Returns the refusal, or null if the request is valid. */
   public KvAnswer.@Nullable Failed check(KvRequest request) {
     return switch (request) {
       case KvRequest.Put put -> {

@@ -16,12 +16,14 @@ public record GateLimits(
     long maxMemoryBytes,
     Duration maxTimeout) {
 
-  /** One caller may use this fraction of the operations and of the memory. */
+  /** One caller may use 1 / CALLER_SHARE of the operation and memory limits. */
   public static final int CALLER_SHARE = 4;
 
   private static final int DEFAULT_OPERATIONS = 8_192;
 
-  /** The rest of the heap holds copies of requests on their way, small requests and caches. */
+  /**
+   * The budget is 1 / HEAP_SHARE of the heap. The rest is for copies, small requests and caches.
+   */
   private static final int HEAP_SHARE = 4;
 
   public GateLimits {

@@ -7,10 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Bytes of large requests and responses in memory. A caller gets a share and never all.
- * Thread-safe.
- */
+/** Limits the memory of large requests and responses, in total and per caller. Thread-safe. */
 final class MemoryBudget {
   private final long maxBytes;
   private final long maxCallerBytes;
@@ -29,7 +26,7 @@ final class MemoryBudget {
     this.maxCallerBytes = Math.max(this.maxBytes / GateLimits.CALLER_SHARE, minBytes);
   }
 
-  /** Reserves at once or not at all. */
+  /** Reserves without waiting; false when a limit would be exceeded. */
   synchronized boolean tryReserve(Usage caller, long bytes) {
     if (!fits(caller, bytes)) {
       return false;
@@ -39,8 +36,8 @@ final class MemoryBudget {
   }
 
   /**
-   * Reserves as soon as there is room. Requests are served in order, except that one whose caller
-   * has used up its share lets others pass.
+   * Reserves as soon as memory is available. Waiters are served in order, skipping those that do
+   * not fit yet.
    *
    * @return completes with true when the bytes are reserved, on the thread that released them.
    *     Complete it with false to stop waiting.
@@ -74,7 +71,7 @@ final class MemoryBudget {
     }
     for (Waiting next : granted) {
       if (!next.granted.complete(true)) {
-        release(next.caller, next.bytes); // it stopped waiting meanwhile
+        release(next.caller, next.bytes); // the waiter has timed out
       }
     }
   }

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What the audit log says of an operation. */
+/** Extracts an operation's name and keys for the audit log. */
 final class OperationKeys {
   private OperationKeys() {}
 
@@ -40,7 +40,7 @@ final class OperationKeys {
     return operation.name().toLowerCase(Locale.ROOT);
   }
 
-  /** The first key of each part. */
+  /** The start key of each comparison and operation. */
   static List<ByteString> of(MvccRequest request) {
     List<ByteString> keys = new ArrayList<>();
     switch (request) {

@@ -18,8 +18,8 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * Which rights each operation needs. An operation whose answer tells something of the key's state,
- * such as a condition, an old value or a sum, needs the right to read too.
+ * The permissions that each operation requires. A write also requires read permission if its result
+ * reveals the key's state, through a condition, an old value or a sum.
  */
 final class OperationRules {
   private OperationRules() {}
@@ -63,7 +63,7 @@ final class OperationRules {
     return switch (command.getOpCase()) {
       case TXN -> permits(may, command.getTxn());
       case COMPACT -> may.includes(Level.OPERATE);
-      // Whose keys a lease holds is known to its group only; the service asks before it revokes.
+      // A lease's keys must be read from the group, so LeaseRights checks them.
       case GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> may.includes(Level.USER);
       case CONFIGURE, TICK, OP_NOT_SET -> false;
     };
@@ -73,14 +73,14 @@ final class OperationRules {
     return switch (query.getOpCase()) {
       case RANGE -> mayRead(may, query.getRange().getKey(), query.getRange().getRangeEnd());
       case TXN -> permits(may, query.getTxn());
-      // Read once for all watches, each of which asks for its own keys.
+      // History is read once for all watches; each watch is checked for its own keys.
       case EVENTS -> may.includes(Level.ADMIN);
       case LEASE, LEASES, STATE -> may.includes(Level.USER);
       case OP_NOT_SET -> false;
     };
   }
 
-  /** Both branches are checked, whichever is taken, so that a refusal tells nothing. */
+  /** Checks both branches, so that a refusal does not reveal the result of the comparison. */
   private static boolean permits(Permissions may, TxnRequest txn) {
     for (Compare compare : txn.getCompareList()) {
       if (!mayRead(may, compare.getKey(), compare.getRangeEnd())) {

@@ -13,16 +13,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to have one operation in flight, and the memory for its request and response. Close it
- * when the response is written. It executes one operation at a time.
+ * A permit from the {@link Gate} for one operation at a time. It also tracks the memory reserved
+ * for the request and response. Close it after writing the response.
  */
 public final class Pass implements AutoCloseable {
-  /** What arrives is in memory twice: as received, and as sent on. */
+  /** Data is in memory twice: as received and as forwarded. */
   static final int COPIES = 2;
 
   private static final int UNPACED_BYTES = 1 << 20;
 
-  /** Memory for what the watches of one caller wait for: their keys, and something for each. */
+  /** Memory limit for the watches of one caller: their keys plus a fixed overhead each. */
   private static final int MAX_WATCH_BYTES = 32 << 20;
 
   private final Gate gate;
@@ -32,16 +32,16 @@ public final class Pass implements AutoCloseable {
   private long receivedBytes;
   private long bulkBytes;
 
-  // Guarded by this: a caller may hang up while its operation still waits for memory.
+  // Guarded by this: a caller may disconnect while its operation still waits for memory.
   private long reservedBytes;
   private long watchBytes;
   private boolean closed;
 
-  /** As what it counts until it is closed. */
+  /** The limit that this pass counts against. */
   enum Counted {
     OPERATION,
     WAITING,
-    /** It is a part of another pass. */
+    /** No limit, for example because a parent pass is already counted. */
     NOTHING
   }
 
@@ -51,19 +51,19 @@ public final class Pass implements AutoCloseable {
     this.counted = counted;
   }
 
-  /** For one of a batch's operations at a time: it counts as the batch itself. */
+  /** A child pass that reuses this batch's permit, for one operation at a time. */
   public Pass inPlace() {
     return new Pass(gate, caller, Counted.NOTHING);
   }
 
-  /** For an operation beside others of the same batch; null when too many are in flight. */
+  /** A pass for another concurrent operation of this batch; null when too many are in flight. */
   public @Nullable Pass another() {
     return gate.enterBatch(caller);
   }
 
   /**
-   * From now on it is for a call that mostly waits, such as a watch or the wait for a lock. Those
-   * have limits of their own and take nothing of the caller's operations.
+   * Moves this pass from the operation limit to the limit for long-lived calls, such as watches and
+   * lock waits.
    *
    * @return false when too many calls wait; the pass then still counts as an operation
    */
@@ -92,7 +92,7 @@ public final class Pass implements AutoCloseable {
     return reservedBytes;
   }
 
-  /** Gives reserved memory back at once when the pass has been closed meanwhile. */
+  /** Records a reservation. If the pass is already closed, releases it and returns false. */
   private boolean keep(long bytes) {
     synchronized (this) {
       if (!closed) {
@@ -105,8 +105,8 @@ public final class Pass implements AutoCloseable {
   }
 
   /**
-   * Executes an operation. A value that is not small is left out of the answer. The future never
-   * completes exceptionally.
+   * Executes an operation. A large value is left out of the answer. The future never completes
+   * exceptionally.
    */
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     KvAnswer.Failed refused = decide(request);
@@ -126,19 +126,17 @@ public final class Pass implements AutoCloseable {
     return refused == null ? walk.page(scan, options) : CompletableFuture.completedFuture(refused);
   }
 
-  /** Why the caller may not execute a request to an ordered keyspace now; null = it may. */
+  /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
   public KvAnswer.@Nullable Failed decide(MvccRequest request) {
     return gate.authorise(caller, request);
   }
 
-  /** Why the caller may not begin to watch these keys; null = it may. */
+  /** Authorises a new watch. Returns the refusal, or null if allowed. */
   public KvAnswer.@Nullable Failed decideWatch(KeyInterval keys) {
     return gate.authoriseWatch(caller, keys);
   }
 
-  /**
-   * Counts the memory of a watch until it is released or the pass closes; false = there is none.
-   */
+  /** Reserves memory for a watch until release or close; false when over the caller's limit. */
   public synchronized boolean holdWatch(long bytes) {
     if (closed) {
       return false;
@@ -158,14 +156,14 @@ public final class Pass implements AutoCloseable {
     }
   }
 
-  /** False once the user is removed, or what it has logged in with has ended. */
+  /** False once the user is removed, or the credential is revoked or expired. */
   public boolean isUser() {
     return gate.permits(caller, Level.USER);
   }
 
   /**
-   * Whether the caller may read all these keys, also those that do not exist yet. Whoever watches
-   * must ask again before each event: the answer changes when somebody loses a right.
+   * Whether the caller may read the whole interval. Watches must check before each event, because
+   * permissions can be revoked.
    */
   public boolean mayRead(KeyInterval keys) {
     AccessRules rules = gate.access().rules();
@@ -178,7 +176,7 @@ public final class Pass implements AutoCloseable {
     return rules.isOpen() || caller.permissions(rules).mayWrite(keys);
   }
 
-  /** Reads a value of any size. Waits for memory when it is not small. */
+  /** Reads a value of any size. Waits for memory if the value is large. */
   public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options) {
     KvAnswer.Failed refused = decide(get);
     return refused == null
@@ -197,8 +195,8 @@ public final class Pass implements AutoCloseable {
   }
 
   /**
-   * Waits for the turn of a batch's next large value. The first MiB of a batch never waits. Call it
-   * on the pass of the batch, from its own thread.
+   * Throttles a batch's next large value. The first MiB of a batch never waits. Call it on the pass
+   * of the batch, from its own thread.
    */
   public void awaitBulkTurn(int bytes) throws InterruptedException {
     bulkBytes += bytes;
@@ -215,7 +213,7 @@ public final class Pass implements AutoCloseable {
     return gate.audit();
   }
 
-  /** The largest answer for which its caller can ever get memory. */
+  /** The largest response that fits the caller's memory quota. */
   public long maxAnswerBytes() {
     return gate.memory.maxCallerBytes() / COPIES;
   }
@@ -223,7 +221,7 @@ public final class Pass implements AutoCloseable {
   /**
    * Waits for memory until the timeout.
    *
-   * @return whether it is reserved; never once the pass is closed
+   * @return whether the memory was reserved; false once the pass is closed
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
     long needed = (long) COPIES * bytes;

@@ -3,13 +3,13 @@ package dev.flotilla.balancer.gate;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Allows so many operations a second, spread evenly, and as many at once after a quiet second (the
- * generic cell rate algorithm). Thread-safe.
+ * A rate limiter that allows a burst of one second's operations (the generic cell rate algorithm).
+ * Thread-safe.
  */
 final class RateLimit {
   private static final long SECOND_NANOS = 1_000_000_000L;
 
-  /** Of the operations so far, the last one's end, if they had come evenly; 0 = there was none. */
+  /** The algorithm's theoretical arrival time, in nanoseconds; 0 = no operation yet. */
   private final AtomicLong busyUntil = new AtomicLong();
 
   boolean tryTake(int perSecond, long nowNanos) {
@@ -26,7 +26,7 @@ final class RateLimit {
     }
   }
 
-  /** Whether it would allow as much as a new one. */
+  /** Whether the full burst is available again. */
   boolean isIdle(long nowNanos) {
     long end = busyUntil.get();
     return end == 0 || end - nowNanos <= 0;

@@ -3,7 +3,7 @@ package dev.flotilla.balancer.gate;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What one user has in flight, or all who have not logged in from one address. */
+/** Resource usage of one user, or of all anonymous callers from one address. */
 final class Usage {
   final String name;
   final AtomicInteger operations = new AtomicInteger();
@@ -16,7 +16,7 @@ final class Usage {
   /** Guarded by the {@link MemoryBudget}. */
   long memoryBytes;
 
-  /** When its next bulk read may begin. Guarded by the {@link BulkPacer}. */
+  /** When the caller's next bulk read may begin. Guarded by the {@link BulkPacer}. */
   long bulkUntilNanos;
 
   /** Open connections. Guarded by the {@link Gate}'s map. */
@@ -27,7 +27,8 @@ final class Usage {
   }
 
   /**
-   * Whether it can be forgotten. Its rates outlast connections, or reconnecting would reset them.
+   * Whether this entry can be removed. It outlives connections, so that reconnecting does not reset
+   * rate limits.
    */
   boolean isIdle(long nowNanos) {
     return connections == 0 && rate.isIdle(nowNanos) && denials.isIdle(nowNanos);

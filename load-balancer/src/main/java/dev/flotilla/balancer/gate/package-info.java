@@ -1,13 +1,12 @@
 /**
- * The gate: every operation of every protocol passes it on its way to the groups, each operation of
- * a batch by itself. It checks sizes, and limits what a caller and all callers together may have in
- * flight. The packages that speak a protocol only translate.
+ * Admission control. Every operation of every protocol passes the gate, including each operation of
+ * a batch. The gate checks permissions and sizes, and limits operations in flight per caller and in
+ * total. Protocol packages only translate.
  *
  * <p>Memory is limited in two ways. Small requests and small values, up to {@link
  * dev.flotilla.balancer.gate.Gate#SMALL_BYTES}, are limited by their number. Everything larger
  * reserves bytes in a {@link dev.flotilla.balancer.gate.MemoryBudget} first, and keeps them until
- * the response is written. So large requests wait for each other and never for small ones, nor
- * small ones for them.
+ * the response is written. So large and small requests never wait for each other.
  */
 @NullMarked
 package dev.flotilla.balancer.gate;

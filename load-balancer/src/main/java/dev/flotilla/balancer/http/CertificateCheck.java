@@ -12,7 +12,7 @@ import java.util.Set;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Whom a port with TLS serves: holders of a certificate, and health probes. */
+/** Checks client certificates on a TLS port. Health probes need none. */
 public final class CertificateCheck {
   private static final Set<String> PROBES = Set.of("/livez", "/readyz", "/health");
   private static final Set<Role> CALLERS = Set.of(Role.ADMIN, Role.CLIENT, Role.USER);
@@ -20,7 +20,7 @@ public final class CertificateCheck {
   private CertificateCheck() {}
 
   /**
-   * @param open whether the port asks for no other credentials
+   * @param open whether token authentication is disabled, which makes a certificate mandatory
    * @throws HttpProblem 400 or 401
    */
   static void check(Channel connection, String path, boolean open) {
@@ -48,7 +48,7 @@ public final class CertificateCheck {
     return session == null || has(session, CALLERS);
   }
 
-  /** Whom a certificate names; null = nobody that a balancer serves. */
+  /** The principal of the client certificate; null without one, or for a node or balancer. */
   public static @Nullable Principal principal(@Nullable SSLSession session) {
     return CertificateIdentity.of(session).stream()
         .flatMap(identity -> principal(identity).stream())

@@ -13,11 +13,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A body that grows for as long as the caller stays, written by threads that must not block. Each
- * part is sent at once, as one chunk. Thread-safe.
+ * A streamed response body with non-blocking writes. Each write is sent immediately as one chunk.
+ * Thread-safe.
  */
 public final class ChunkedBody {
-  /** A writer that waits while {@link #isReady} is false has about this much in memory. */
+  /** {@link #isReady} is false while this many bytes or more are unsent. */
   private static final int READY_BYTES = 64 << 10;
 
   private final AtomicLong unsentBytes = new AtomicLong();
@@ -62,7 +62,7 @@ public final class ChunkedBody {
       return;
     }
     try {
-      // Never directly, so that parts of several threads keep their order.
+      // Always queued, even on the event loop, to keep writes from several threads in order.
       to.eventLoop().execute(() -> write(to, part));
     } catch (RejectedExecutionException e) {
       part.release(); // the server is closed
@@ -72,7 +72,7 @@ public final class ChunkedBody {
   /**
    * Sends what was written so far and all that follows. Call it on the event loop.
    *
-   * @param onProgress called when the caller has taken a part
+   * @param onProgress called when a part has been sent
    * @param onEnd called after the last part, with whether it was sent
    */
   synchronized void open(Channel to, Runnable onProgress, Consumer<Boolean> onEnd) {
@@ -88,7 +88,7 @@ public final class ChunkedBody {
     boolean last = part instanceof LastHttpContent;
     to.writeAndFlush(part)
         .addListener(sent -> {
-          // One step: a writer on another thread that finds no room relies on the notice.
+          // One atomic update, so that a writer on another thread cannot miss onReady.
           long left = unsentBytes.addAndGet(-bytes);
           boolean readyAgain = left < READY_BYTES && left + bytes >= READY_BYTES;
           onProgress.run();

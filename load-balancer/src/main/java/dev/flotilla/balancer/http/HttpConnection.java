@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * One HTTP/1.1 connection. It receives a request, answers it, and only then reads the next one.
  * Everything runs on the connection's event loop, except handlers that block.
  *
- * <p>Too slow senders and readers are disconnected: after a grace period a request must arrive, and
- * a response must be taken, at {@link #MIN_BYTES_PER_SECOND} on average.
+ * <p>Slow senders and readers are disconnected: after a grace period a request must arrive, and a
+ * response must be read, at {@link #MIN_BYTES_PER_SECOND} on average.
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
@@ -84,10 +84,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private Route route;
   private @Nullable WebRequest request;
 
-  /** Whether the caller has all that was written of a response without length; null = none. */
+  /** Whether a streamed response has no unsent data; null when no response is streamed. */
   private @Nullable BooleanSupplier allSent;
 
-  /** To run when the caller hangs up before its response has ended; null = nobody asks. */
+  /** Runs if the caller disconnects before the response ends; may be null. */
   private @Nullable Runnable onHangUp;
 
   private boolean head;
@@ -100,8 +100,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private int discardedBytes;
 
   /**
-   * Parsed and not yet requested. Bounded by what the parser makes of one network read, because the
-   * next read waits until all are processed.
+   * Decoded messages waiting to be processed. Holds at most one network read, because the next read
+   * starts only when the queue is empty.
    */
   private final Queue<Object> messages = new ArrayDeque<>(4);
 
@@ -240,7 +240,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (route.admitted() && pass == null) {
       throw HttpProblem.overloaded(429, "too many requests are in flight");
     }
-    // Kept before it is checked, so that it is released however the check ends.
+    // Stored before the check, so that the request is released if the check throws.
     WebRequest incoming = new WebRequest(this, next, path, query, route, caller, pass);
     request = incoming;
     incoming.check();
@@ -308,7 +308,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** The caller sends no more. It may still read a response. */
+  /** The caller has half-closed the connection and may still read a response. */
   private void endOfInput() {
     reading = false;
     if (state == State.RECEIVING) {
@@ -320,7 +320,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   // ---- handling ----
 
-  /** Reads on, because only a read finds the end of the input. */
+  /** Keeps reading, because only a read detects a disconnect. */
   void watchForHangUp(Runnable action) {
     onHangUp = action;
     channel.read();
@@ -431,7 +431,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         log.debug("the caller left before its response was written", e);
         onLoop(() -> sent(false, true));
       } catch (RuntimeException e) {
-        // The caller sees a response without its end.
+        // The caller sees a truncated response.
         log.error("a response failed after its beginning", e);
         onLoop(() -> sent(false, true));
       }

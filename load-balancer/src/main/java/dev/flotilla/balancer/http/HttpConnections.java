@@ -114,7 +114,7 @@ public final class HttpConnections implements AutoCloseable {
             new HttpConnection(this, new RequestCallers(gate, proxies, address, channel), channel));
   }
 
-  /** Silent connections of one caller must not keep out all others, health probes among them. */
+  /** Enforces the per-address limit, so that one caller cannot use up all connections. */
   private boolean hasShare(Channel channel, String address) {
     int count = addresses.merge(address, 1, Integer::sum);
     channel
@@ -130,7 +130,7 @@ public final class HttpConnections implements AutoCloseable {
    */
   public void adopt(Channel channel) {
     channel.config().setAutoRead(false);
-    // A caller whose machine is gone would keep a quiet stream open for the system's two hours.
+    // With the system's default, detecting a dead peer of an idle stream takes two hours.
     channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
     channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     channel

@@ -34,7 +34,7 @@ public record HttpOptions(
     return new HttpOptions(host, port, Set.of(), Set.of(), drain, null);
   }
 
-  /** Whether the port serves everybody on other machines who reaches it. */
+  /** Whether the port accepts remote connections without TLS. */
   public boolean isInsecure() {
     InetAddress address = new InetSocketAddress(host, port).getAddress();
     return credentials == null && (address == null || !address.isLoopbackAddress());

@@ -44,7 +44,7 @@ public final class HttpProblem extends RuntimeException {
     return refused(400, "BAD_REQUEST", sentence);
   }
 
-  /** The caller is not known, and must be. */
+  /** Credentials are missing or invalid. */
   public static HttpProblem unauthenticated(String sentence) {
     return refused(401, "UNAUTHENTICATED", sentence);
   }

@@ -47,7 +47,7 @@ public final class JsonBody {
       byte[] body, Set<String> required, Set<String> optional) {
     requireUtf8(body);
     Map<String, String> fields = new HashMap<>();
-    // Without a tree of nodes, which may take fifty times the memory of the text.
+    // Streams the input: a JSON tree can take fifty times the memory of the text.
     try (JsonParser json = MAPPER.createParser(body)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
         throw HttpProblem.badRequest("the body must be a JSON object");

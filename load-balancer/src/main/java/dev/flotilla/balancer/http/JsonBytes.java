@@ -108,7 +108,7 @@ public final class JsonBytes {
     }
   }
 
-  /** Passes on what was written, and starts again. */
+  /** Writes the buffer to the stream and clears it. */
   public void moveTo(OutputStream out) throws IOException {
     out.write(bytes, 0, length);
     length = 0;

@@ -18,8 +18,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who sends the requests of one connection. Most of its requests come from the same
- * caller, so the last answer is kept. Not thread-safe.
+ * Authenticates the requests of one connection. Caches the last caller, which rarely changes. Not
+ * thread-safe.
  */
 final class RequestCallers {
   private final Gate gate;

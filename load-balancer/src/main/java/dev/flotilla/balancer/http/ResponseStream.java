@@ -26,14 +26,14 @@ final class ResponseStream extends OutputStream {
   private volatile boolean failed;
 
   /**
-   * @param onProgress called on the event loop when the caller has taken a chunk
+   * @param onProgress called on the event loop when a chunk has been sent
    */
   ResponseStream(Channel channel, Runnable onProgress) {
     this.channel = channel;
     this.onProgress = onProgress;
   }
 
-  /** Whether the caller has taken everything written so far. */
+  /** Whether all flushed data has been sent. */
   boolean isSent() {
     return room.availablePermits() == MAX_UNSENT_BYTES;
   }

@@ -67,7 +67,7 @@ public final class Routes {
     return route == null ? otherMethod(method, String.join(", ", methods.keySet())) : route;
   }
 
-  /** Answers requests that no other route does. */
+  /** The fallback route, which returns 404. */
   Route unknown() {
     return unknown;
   }
@@ -118,8 +118,8 @@ public final class Routes {
    * @param maxBodyBytes a larger body is refused with 413
    * @param admitted whether the request counts towards the limit of requests in flight; operators'
    *     routes do not, so that they work under overload
-   * @param level that a caller needs. With {@link Level#USER}, each operation is decided by its
-   *     keys
+   * @param level that a caller needs. With {@link Level#USER}, key permissions are checked per
+   *     operation
    * @param errors converts a failure into a response
    */
   public record Route(

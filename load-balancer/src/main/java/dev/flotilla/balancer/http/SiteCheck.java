@@ -12,13 +12,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects a server in a private network against web pages, which a browser inside that network
- * shows.
+ * Protects a server in a private network from malicious web pages opened inside that network.
  *
  * <ul>
  *   <li>DNS rebinding: a page of {@code evil.example} lets that name resolve to this server and
- *       then reads from it. So only host names are served that nobody can register: IP addresses,
- *       names without a dot, names of private domains, and those that are configured.
+ *       then reads from it. So the server accepts only host names that an attacker cannot register:
+ *       IP addresses, names without a dot, names of private domains, and those that are configured.
  *   <li>Cross-site requests: a page sends a form to this server. So requests that change something
  *       must come from pages of this server, or not from a browser.
  * </ul>
@@ -57,7 +56,7 @@ public final class SiteCheck {
   private void checkHost(String host) {
     String name = withoutPort(host).toLowerCase(Locale.ROOT);
     if (name.endsWith(".")) {
-      name = name.substring(0, name.length() - 1); // the root of all names
+      name = name.substring(0, name.length() - 1); // trailing dot of a fully qualified name
     }
     if (name.indexOf('.') < 0
         || name.startsWith("[")

@@ -82,7 +82,7 @@ public final class WebRequest {
   }
 
   /**
-   * The way to the groups.
+   * The permit through which the handler executes operations.
    *
    * @throws IllegalStateException on a route for operators, which has none
    */
@@ -94,9 +94,8 @@ public final class WebRequest {
   }
 
   /**
-   * Asks for a notice when the caller hangs up before it has the whole response. The end of its
-   * output then counts as hanging up. Only an {@link Handler.Async} may call this, before it
-   * returns.
+   * Registers an action to run if the caller disconnects before the response ends. A half-close
+   * then counts as a disconnect. Only a {@link Handler.Async} may call this, before it returns.
    */
   public void onHangUp(Runnable action) {
     connection.watchForHangUp(action);
@@ -153,8 +152,8 @@ public final class WebRequest {
   }
 
   /**
-   * Admits the request if it executes no operations. These are small, so they count only now: those
-   * that stall keep nobody out.
+   * Completes the body, and admits a request that has no pass. Such requests are small and count
+   * only once fully received, so stalled senders cannot use up the limit.
    *
    * @throws HttpProblem 429
    */

@@ -101,7 +101,7 @@ public final class WebResponse {
   public WebResponse errorHeaders(HttpProblem problem) {
     meta(problem.meta());
     if (problem.status() == 401) {
-      header("WWW-Authenticate", "Bearer"); // not Basic, for which browsers open a window
+      header("WWW-Authenticate", "Bearer"); // Basic would open the browser's login dialog
     }
     return problem.status() == 429 || problem.status() == 503 ? header("Retry-After", "1") : this;
   }
@@ -116,7 +116,7 @@ public final class WebResponse {
     return this;
   }
 
-  /** A cache would answer with an old value, or that a key is absent. Routes may say otherwise. */
+  /** Prevents stale reads from HTTP caches, unless the route has set Cache-Control. */
   void forbidCaching() {
     for (Header header : headers) {
       if (header.name().equals("Cache-Control")) {

@@ -21,11 +21,11 @@ import reactor.netty.http.server.HttpServer;
 /**
  * The HTTP server. Spring Boot's Netty server binds the port and parses HTTP; an {@link
  * HttpConnection} answers the requests of each connection on the event loop that also carries the
- * streams to the nodes, so a request changes no thread on its way.
+ * streams to the nodes, so a request needs no thread switch.
  */
 public final class WebServer implements AutoCloseable {
 
-  /** A listing may name prefix, from, to and cursor, with three characters for each byte. */
+  /** Request line length, in keys: prefix, start, end and cursor, at three characters per byte. */
   private static final int LINE_KEYS = 12;
 
   private final org.springframework.boot.web.server.WebServer server;
@@ -54,7 +54,7 @@ public final class WebServer implements AutoCloseable {
         configure(http, network, gate.limits().maxKeyBytes())
             .doOnChannelInit((_, channel, _) -> serve(channel, connections, tls)));
     org.springframework.boot.web.server.WebServer server =
-        factory.getWebServer((_, _) -> Mono.empty()); // never called: connections answer themselves
+        factory.getWebServer((_, _) -> Mono.empty()); // unused: HttpConnection responds
     try {
       server.start();
     } catch (WebServerException e) {
@@ -77,7 +77,7 @@ public final class WebServer implements AutoCloseable {
     return http.runOn(_ -> network.loops())
         .option(ChannelOption.SO_BACKLOG, 1_024)
         .childOption(ChannelOption.TCP_NODELAY, true)
-        // A caller may end its output after the request, as nc does, and still read the response.
+        // A caller may half-close after the request, as nc does, and still read the response.
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .httpRequestDecoder(decoder ->
             decoder

@@ -45,14 +45,14 @@ public final class ClusterWatch implements AutoCloseable {
   private final StatusHistory history;
   private @Nullable Snapshot last;
 
-  /** Number of looks; a look that was scheduled before the last one is skipped. */
+  /** Counts polls. A scheduled poll is skipped if another has started since. */
   private long looks;
 
   private boolean closed;
 
   /**
-   * @param meters each returns a meter of the traffic since its previous call
-   * @param audit receives what this balancer saw happen to nodes and groups
+   * @param meters creates meters, each reporting the traffic since its previous call
+   * @param audit receives the cluster events that this balancer observes
    */
   public ClusterWatch(
       KvService service,
@@ -73,12 +73,12 @@ public final class ClusterWatch implements AutoCloseable {
   /** The cluster, and this balancer's traffic, at one moment. */
   public record Snapshot(ClusterView cluster, Diagnosis diagnosis, Traffic traffic) {}
 
-  /** Begins to look, until closed. */
+  /** Starts polling. */
   public void start() {
     look();
   }
 
-  /** What was wrong with the cluster when last looked at; empty before the first look. */
+  /** The diagnosis from the last poll; empty before the first. */
   public synchronized Optional<Diagnosis> diagnosis() {
     return Optional.ofNullable(last).map(Snapshot::diagnosis);
   }
@@ -107,7 +107,7 @@ public final class ClusterWatch implements AutoCloseable {
       this.past = past;
     }
 
-    /** The minutes before the subscription, ascending. */
+    /** The status history before the subscription, oldest first. */
     public List<Moment> past() {
       return past;
     }

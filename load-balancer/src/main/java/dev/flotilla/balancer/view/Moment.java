@@ -6,11 +6,11 @@ import dev.flotilla.client.cluster.Finding;
 import java.util.List;
 
 /**
- * A moment of the last minutes.
+ * One sample of the status history.
  *
- * @param traffic since the moment before
+ * @param traffic since the previous sample
  * @param lost names of groups that took no writes
- * @param endangered names of groups that did, with something wrong
+ * @param endangered names of groups that took writes but had warnings
  */
 public record Moment(long atMillis, Traffic traffic, List<String> lost, List<String> endangered) {
 

@@ -6,12 +6,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The last half an hour, in steps of {@value #STEP_MILLIS} ms. Not thread-safe. */
+/** Status samples of the last 30 minutes, in steps of {@value #STEP_MILLIS} ms. Not thread-safe. */
 final class StatusHistory {
   static final long STEP_MILLIS = 5_000;
   static final int MAX_MOMENTS = 360;
 
-  /** Looks are not exactly as far apart as they should be. */
+  /** Allows for jitter in the polling interval. */
   private static final long TOLERANCE_MILLIS = 500;
 
   private final Supplier<Traffic> traffic;
@@ -24,7 +24,7 @@ final class StatusHistory {
     this.traffic = traffic;
   }
 
-  /** Keeps this moment if a step has passed since the last one, or the clock was set back. */
+  /** Adds a sample if a step has passed since the last one, or the clock was set back. */
   void add(long atMillis, Diagnosis diagnosis) {
     if (!moments.isEmpty()) {
       long since = atMillis - moments.getLast().atMillis();
@@ -41,7 +41,7 @@ final class StatusHistory {
     moments.addLast(Moment.of(atMillis, traffic.get(), diagnosis));
   }
 
-  /** Ascending. */
+  /** Oldest first. */
   List<Moment> moments() {
     return List.copyOf(moments);
   }

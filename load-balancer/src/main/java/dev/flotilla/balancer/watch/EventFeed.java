@@ -26,22 +26,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the history once for all watchers, and of it only the part between the first key and the
- * last that anybody watches. The cost of an event depends on the watchers that want it, and not on
- * the others.
+ * Reads a group's history once for all watchers, restricted to the key range that spans all
+ * watches. The cost of an event depends only on the watchers that match it.
  *
- * <p>A watcher that begins in the past, or cannot take an event, reads the history by itself until
- * it has reached the feed. So a slow one costs no memory. Few read at a time, in turn.
+ * <p>A watcher that starts in the past or falls behind uses separate catch-up reads, so slow
+ * watchers need no queue. The number of concurrent catch-up reads is limited.
  *
  * <p>All methods must be called on the loop, except {@link #reach}.
  */
 public final class EventFeed {
   private static final Logger log = LoggerFactory.getLogger(EventFeed.class);
 
-  /** Watchers that read by themselves at the same time. Each holds a page of about 1 MiB. */
+  /** Maximum number of concurrent catch-up reads. Each holds a page of about 1 MiB. */
   private static final int MAX_READING = 16;
 
-  /** For watchers that are behind, before other tasks of the loop have their turn. */
+  /** Time slice for catch-up work before it yields to other tasks of the loop. */
   private static final long MAX_TURN_NANOS = 1_000_000L;
 
   private static final KeyInterval EVERYTHING = KeyInterval.ofPrefix(ByteString.EMPTY);
@@ -72,25 +71,28 @@ public final class EventFeed {
   private boolean catchingUp;
   private boolean reading;
 
-  /** What the feed reads next. */
+  /** The revision and offset of the next read. */
   private EventPage position = EventPage.getDefaultInstance();
 
-  /** A log index that any replica must have applied to know of all that was read. */
+  /** Highest log index read so far. A replica must apply it before answering. */
   private long index;
 
-  /** Whether nothing came after {@code position} up to that index. */
+  /** Whether all events up to {@code index} have been read. */
   private boolean upToDate;
 
   /** Events of a revision that fills more than one page. */
   private List<Event> begun = new ArrayList<>();
 
-  /** Whether the events being read have the values that were there before. */
+  /** Whether the current read includes previous values. */
   private boolean withPrevious;
 
-  /** Spans the intervals of all watchers since the feed was last idle. Null when it is. */
+  /**
+   * Spans the intervals of all watchers since the feed was last idle. Null before the first
+   * watcher.
+   */
   private @Nullable KeyInterval scope;
 
-  /** The events being read are of these keys. */
+  /** The key range of the current read. */
   private KeyInterval readScope = EVERYTHING;
 
   private final RecentEvents recent = new RecentEvents();
@@ -108,21 +110,21 @@ public final class EventFeed {
     return position.getNextRevision();
   }
 
-  /** Whether the watcher has been given all it wants up to this revision. */
+  /** Whether the watcher has received all its events up to this revision. */
   public boolean hasSeen(Watcher watcher, long revision) {
     return watcher.next > revision
         || (watcher.state == Watcher.State.LIVE && nextRevision() > revision);
   }
 
-  /** The newest term that any replica has told. */
+  /** The highest term reported by any replica. */
   public long term() {
     return term;
   }
 
   /**
-   * Adds a watcher. It gets nothing before this call has returned.
+   * Adds a watcher. No callback runs before this method returns.
    *
-   * @param now what the store has just said of itself; the feed begins there if it was idle
+   * @param now a fresh read of the store's state; an idle feed starts from it
    */
   public void add(Watcher watcher, MvccAnswer.Read now) {
     if (watchers == 0 && !reading) {
@@ -155,7 +157,7 @@ public final class EventFeed {
     watchersOfPrevious -= watcher.previous ? 1 : 0;
   }
 
-  /** Goes on with a watcher that could not take more. */
+  /** Resumes a paused watcher. */
   public void resume(Watcher watcher) {
     if (watcher.state == Watcher.State.PAUSED) {
       watcher.state = Watcher.State.QUEUED;
@@ -165,8 +167,8 @@ public final class EventFeed {
   }
 
   /**
-   * Completes when the feed has read everything before a revision, so that its compaction costs
-   * nobody an event; after a second at the latest.
+   * Completes when the feed has read all events before a revision, or after one second. Compaction
+   * waits for this, so that live watchers lose no events.
    */
   public CompletableFuture<@Nullable Void> reach(long revision) {
     CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
@@ -195,7 +197,7 @@ public final class EventFeed {
     return reached;
   }
 
-  /** Calls the listener whenever the feed or a watcher has moved on. */
+  /** Calls the listener whenever the feed or a watcher has advanced. */
   public void listen(Runnable listener) {
     listeners.add(listener);
   }
@@ -212,7 +214,7 @@ public final class EventFeed {
     }
     reading = true;
     if (position.getNextOffset() == 0) {
-      withPrevious = watchersOfPrevious > 0; // all pages of a revision are alike
+      withPrevious = watchersOfPrevious > 0; // fixed for all pages of a revision
       readScope = scope == null ? EVERYTHING : scope;
     }
     long startNanos = loop.nanoTime();
@@ -225,7 +227,7 @@ public final class EventFeed {
             advance(answer);
             read();
           } else if (loop.nanoTime() - startNanos > TaskLoop.RETRY_NANOS) {
-            read(); // no news for as long as a request may take
+            read(); // the long poll timed out
           } else {
             loop.retry(this::read);
           }
@@ -242,7 +244,7 @@ public final class EventFeed {
     }
     EventPage page = result.getEvents();
     long from = nextRevision();
-    // Moved before anybody is told: who begins to watch meanwhile has missed these events.
+    // Advanced before any callback, so that a watcher added by one catches up on these events.
     position = page.toBuilder().clearEvents().build();
     upToDate = page.getNextRevision() > result.getRevision();
     begun.addAll(page.getEventsList());
@@ -256,7 +258,7 @@ public final class EventFeed {
     notifyListeners();
   }
 
-  /** Watchers that joined during a read of other keys catch up by themselves. */
+  /** Pauses watchers that joined during this read and whose keys it did not cover. */
   private void pauseOutsideScope(long from) {
     if (readScope.equals(scope)) {
       return;
@@ -270,7 +272,7 @@ public final class EventFeed {
     outside.forEach(watcher -> pause(watcher, from));
   }
 
-  /** It has seen what was before this revision, and goes on by itself when it can. */
+  /** Detaches a watcher from the feed. It catches up from this revision when it is ready. */
   private void pause(Watcher watcher, long from) {
     leave(watcher);
     watcher.next = Math.max(watcher.next, from);
@@ -291,7 +293,7 @@ public final class EventFeed {
     return Query.newBuilder().setEvents(events).build();
   }
 
-  /** Compaction has overtaken the feed. Tells the watchers that have lost events. */
+  /** Skips compacted history and cancels the watchers that lost events. */
   private void loseHistory(long compactRevision) {
     List<Watcher> losers = new ArrayList<>();
     live.forEach(set ->
@@ -315,7 +317,7 @@ public final class EventFeed {
 
   /**
    * @param from the feed's position before these events
-   * @param previous whether they have the values that were there before
+   * @param previous whether the events include previous values
    */
   private void distribute(List<Event> events, long from, boolean previous) {
     Set<WatcherSet> interested = new LinkedHashSet<>();
@@ -359,7 +361,7 @@ public final class EventFeed {
     pause(watcher, from);
   }
 
-  /** A watcher that fails, even for lack of memory, must not cost the others their events. */
+  /** Isolates a watcher's failure, even OutOfMemoryError, from the other watchers. */
   private boolean deliver(Watcher watcher, List<Event> events, long upTo) {
     try {
       return watcher.take(events, upTo);
@@ -464,7 +466,7 @@ public final class EventFeed {
   }
 
   private void finishReading(Watcher watcher, List<Event> events, long next) {
-    // One that has become slow meanwhile reads the same again later.
+    // A watcher that is no longer ready reads these events again later.
     if (events.isEmpty() || (watcher.isReady() && deliver(watcher, events, next - 1))) {
       watcher.next = next;
       resume(watcher);

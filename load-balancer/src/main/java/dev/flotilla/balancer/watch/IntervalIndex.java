@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the intervals that contain a key without looking at the others. It is a treap: a search
- * tree by start, balanced by random priorities, in which each node knows the last end below it.
+ * tree by start, balanced by random priorities, in which each node stores the largest end key of
+ * its subtree.
  */
 final class IntervalIndex<V> {
   private static final class Node<V> {
@@ -19,7 +20,7 @@ final class IntervalIndex<V> {
     @Nullable Node<V> left;
     @Nullable Node<V> right;
 
-    /** Null = open. */
+    /** The largest end key in this subtree; null = unbounded. */
     @Nullable ByteString lastEnd;
 
     Node(KeyInterval interval, V value, int priority) {
@@ -34,7 +35,7 @@ final class IntervalIndex<V> {
   private @Nullable Node<V> root;
 
   /**
-   * @param random nobody can then choose intervals that make the tree deep
+   * @param random for priorities, so that chosen intervals cannot unbalance the tree
    */
   IntervalIndex(RandomGenerator random) {
     this.random = random;

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The feeds of all groups of the sharded store. A group is read while somebody watches. */
+/** The feeds of all groups of the sharded store. A group is read only while it has watchers. */
 public final class KeyFeeds implements AutoCloseable {
   private static final Query STATE =
       Query.newBuilder().setState(GetState.getDefaultInstance()).build();
@@ -53,16 +53,16 @@ public final class KeyFeeds implements AutoCloseable {
   }
 
   /**
-   * A watch that has yet to {@linkplain KeyWatch#start begin}.
+   * Creates a watch; call {@link KeyWatch#start} next.
    *
-   * @param from where an earlier watch ended; empty = only what happens from now on
+   * @param from where an earlier watch ended; empty = start now
    */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
     return new KeyWatch(this, range, from, listener);
   }
 
-  /** Reads a group's newest position, after every write that was answered. */
+  /** Reads a group's current position, linearizably. */
   CompletableFuture<MvccAnswer> state(int group) {
     return service.execute(
         new MvccRequest.Read(group, STATE, Consistency.LINEARIZABLE, 0, false),

@@ -12,39 +12,39 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Somebody who watches a range of the sharded store. A key's changes come once and in order,
- * because they all come from its group; those of different groups come as they are read.
+ * A watch on a key range of the sharded store. Each key's changes arrive once and in order. There
+ * is no order across groups.
  */
 public final class KeyWatch {
-  /** How often a quiet watch says how far it has come, so that it can go on from there. */
+  /** Interval at which a watch reports its position, so that an idle client can resume there. */
   private static final long PROGRESS_NANOS = 10_000_000_000L;
 
   /** Called on the loop. */
   public interface Listener {
-    /** Whether it takes changes now. If not, it calls {@link #resume} later. */
+    /** Whether the listener accepts changes now. If not, it must call {@link #resume} later. */
     boolean isReady();
 
     /**
-     * @param changes of one group, at least one; a version is the key's revision
+     * @param changes of one group, at least one; an event's version field holds the key's revision
      * @param position from which a later watch continues after these changes
      */
     void changed(List<Event> changes, WatchPosition position);
 
-    /** Nothing else has happened up to this position. */
+    /** All changes up to this position have been delivered. */
     void reached(WatchPosition position);
 
     /**
-     * Changes before this position are no longer known. Who lists the keys now and goes on with
-     * what follows has missed nothing.
+     * Changes before this position were compacted. To recover, the client lists the keys again and
+     * applies the changes that follow.
      */
     void missed(WatchPosition position);
 
-    /** Whether it may still see these keys. Asked before each change. */
+    /** Whether the caller may still read the keys. Checked before each delivery. */
     default boolean isPermitted() {
       return true;
     }
 
-    /** Nothing more comes: the balancer is closing, has failed, or the right was lost. */
+    /** The watch has ended because of shutdown, a failure or a revoked permission. */
     void ended();
   }
 
@@ -99,7 +99,7 @@ public final class KeyWatch {
     }
   }
 
-  /** Begins. May be called by any thread. */
+  /** Starts the watch. May be called by any thread. */
   public void start() {
     feeds.loop.execute(() -> {
       if (!closed && feeds.add(this)) {
@@ -111,13 +111,13 @@ public final class KeyWatch {
   }
 
   private void joinAll() {
-    // Groups that are gone have no part in the position.
+    // Drops the positions of groups that no longer exist.
     positions.keySet().retainAll(feeds.feeds.keySet());
     feeds.feeds.keySet().forEach(group -> join(group, false));
     feeds.loop.after(PROGRESS_NANOS, this::reportProgress);
   }
 
-  /** Asks until the group answers: the other groups' changes come meanwhile. */
+  /** Retries until the group answers. Other groups deliver changes meanwhile. */
   private void join(int group, boolean missed) {
     feeds.loop.whenDone(
         feeds.state(group),
@@ -165,7 +165,7 @@ public final class KeyWatch {
     return new WatchPosition(new TreeMap<>(positions));
   }
 
-  /** Goes on when the listener is ready again. May be called by any thread. */
+  /** Resumes when the listener is ready again. May be called by any thread. */
   public void resume() {
     feeds.loop.execute(() -> watchers.forEach((group, watcher) -> feed(group).resume(watcher)));
   }

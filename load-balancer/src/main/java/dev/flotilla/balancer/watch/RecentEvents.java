@@ -9,32 +9,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest events that the feed has read. A watcher that was slow for a moment finds there what
- * it missed, without a request to the group.
+ * A cache of the feed's newest events. A watcher that is slightly behind catches up from it without
+ * a request to the group.
  */
 final class RecentEvents {
   private static final int MAX_BYTES = 8 << 20;
 
-  /** What an event takes in memory beside its bytes. */
+  /** Estimated memory overhead per event. */
   private static final int EVENT_BYTES = 200;
 
-  /** They are searched one by one. */
+  /** Batches are searched linearly. */
   private static final int MAX_BATCHES = 1_000;
 
-  /** Given to a watcher at once, unless one batch has more: clients limit their messages. */
+  /** Limit per delivery, because clients limit message sizes. A single batch may exceed it. */
   private static final int MAX_TAKEN_BYTES = 1 << 20;
 
   /**
-   * @param from the revision after the batch before
+   * @param from the revision after the previous batch
    * @param next the revision after the last one that is complete in this batch
-   * @param previous whether the events have the values that were there before
-   * @param scope the keys whose events are here
+   * @param previous whether the events include previous values
+   * @param scope the key range covered
    */
   private record Batch(
       long from, long next, List<Event> events, boolean previous, KeyInterval scope, long bytes) {}
 
   /**
-   * What a watcher has missed.
+   * Events that a watcher has missed.
    *
    * @param next its new position
    */
@@ -45,7 +45,7 @@ final class RecentEvents {
 
   void add(long from, long next, List<Event> events, boolean previous, KeyInterval scope) {
     if (!batches.isEmpty() && batches.getLast().next != from) {
-      batches.clear(); // the feed has begun anew
+      batches.clear(); // the feed has restarted
       bytes = 0;
     }
     Batch last = batches.peekLast();
@@ -62,7 +62,7 @@ final class RecentEvents {
     }
   }
 
-  /** Returns null when it is not all there. */
+  /** The watcher's next events; null when the cache does not cover its position and keys. */
   @Nullable Missed missedBy(Watcher watcher) {
     if (batches.isEmpty() || batches.getFirst().from > watcher.next) {
       return null;

@@ -5,28 +5,28 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * Somebody who wants the events of an interval from a revision on. It has no queue: it is only a
- * position in the history. All methods are called on the {@link EventFeed}'s loop.
+ * A subscriber to the events of a key interval. It has no queue, only a position in the history.
+ * All methods are called on the {@link EventFeed}'s loop.
  */
 public abstract class Watcher {
   enum State {
-    /** Gets what the feed reads. */
+    /** Receives events directly from the feed. */
     LIVE,
-    /** Will read the history by itself, up to where the feed is. */
+    /** Waits for a catch-up read. */
     QUEUED,
-    /** Reads the history by itself. */
+    /** Has a catch-up read in flight. */
     READING,
-    /** Cannot take more now. */
+    /** Cannot accept events now. */
     PAUSED,
     GONE
   }
 
   protected final KeyInterval interval;
 
-  /** Whether its events have the value that was there before. */
+  /** Whether events include previous values. */
   protected final boolean previous;
 
-  /** The first revision that it has not seen. A live one has seen all that the feed has read. */
+  /** The first undelivered revision. Not updated while the watcher is live. */
   long next;
 
   State state = State.PAUSED;
@@ -37,32 +37,34 @@ public abstract class Watcher {
     this.next = next;
   }
 
-  /** The first revision that it has not seen, unless it {@linkplain #isLive follows the feed}. */
+  /** The first undelivered revision. Not updated while the watcher is {@linkplain #isLive live}. */
   public final long next() {
     return next;
   }
 
-  /** Whether it has seen all that the feed has read. */
+  /** Whether this watcher has caught up with the feed. */
   public final boolean isLive() {
     return state == State.LIVE;
   }
 
-  /** Whether it takes events now. If not, it calls {@link EventFeed#resume} later. */
+  /**
+   * Whether this watcher accepts events now. If not, it must call {@link EventFeed#resume} later.
+   */
   protected abstract boolean isReady();
 
   /**
-   * Takes all events from the watcher's position up to a revision. When it has no room for them, it
-   * is no longer ready.
+   * Receives all events from this watcher's position up to a revision. A watcher that rejects them
+   * must also stop being ready.
    *
-   * @param events in order, revisions whole, at least one
-   * @param upTo its new position is the revision after this one
-   * @return whether it has taken them
+   * @param events in order, not empty, complete revisions only
+   * @param upTo the last revision covered
+   * @return whether the events were accepted
    */
   protected abstract boolean take(List<Event> events, long upTo);
 
-  /** It has thrown an exception, and gets no more. Its client must not wait in vain. */
+  /** Called after {@link #take} threw and the watcher was removed. Must notify the client. */
   protected abstract void failed();
 
-  /** Events at its position are no longer kept. It gets no more. */
+  /** Called after the watcher was removed because its position was compacted. */
   protected abstract void compacted(long compactRevision);
 }

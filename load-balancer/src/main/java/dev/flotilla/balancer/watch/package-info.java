@@ -1,7 +1,4 @@
-/**
- * Reads the history of groups once for all who watch their keys, whatever kind a group has and
- * whatever protocol a watcher speaks.
- */
+/** Reads each group's history once and distributes it to the watchers of all protocols. */
 @NullMarked
 package dev.flotilla.balancer.watch;
 

@@ -1,4 +1,4 @@
-// What the buttons do to the cluster: step a leader down, make a fault. Each asks first.
+// Operator actions: leadership transfer and fault injection. Each asks for confirmation.
 
 import { ask, toast } from './dialogs.js';
 import { describe, Failure, post } from './http.js';
@@ -29,7 +29,7 @@ const FAULT = {
 
 const OLD = 'The page shows old data; the cluster may have changed.';
 
-/** The sentences of the question before a fault. Pure. */
+/** The text of the confirmation dialog for a fault. Pure. */
 export function faultLines(action, node, snapshot, isLive) {
   const fault = FAULT[action];
   const lines = [fault.text(node)];
@@ -50,7 +50,9 @@ export class Actions {
   #isLive;
   #running = new Set();
 
-  /** @param isLive says whether what the page shows is fresh */
+  /**
+   * @param isLive returns whether the displayed data is current
+   */
   constructor(state, isLive) {
     this.#state = state;
     this.#isLive = isLive;

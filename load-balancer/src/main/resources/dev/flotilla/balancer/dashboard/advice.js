@@ -1,4 +1,4 @@
-// What is wrong and what to do about it: the balancer's findings, with commands to paste.
+// Shows the balancer's findings and their remedies, with commands to copy.
 
 import { toast } from './dialogs.js';
 import { byId, h, icon, reconcile, setText, show } from './dom.js';
@@ -7,7 +7,7 @@ import { openRunbook } from './runbook.js';
 
 async function copy(code) {
   getSelection().selectAllChildren(code);
-  // Browsers offer the clipboard to pages from https or this machine only.
+  // The clipboard API is available only over HTTPS or on localhost.
   if (navigator.clipboard !== undefined) {
     await navigator.clipboard.writeText(code.textContent);
     toast('Copied.');

@@ -1,4 +1,4 @@
-// Keys and values are bytes. What they look like as text, as hex, in a path. Pure.
+// Converts keys and values between bytes, text, hex and percent-encoding. Pure.
 
 const encoder = new TextEncoder();
 
@@ -20,7 +20,7 @@ function hex(byte) {
   return byte.toString(16).padStart(2, '0');
 }
 
-/** Bytes as hex digits without blanks; names a key in maps. */
+/** Bytes as a hex string, usable as a map key. */
 export function hexOf(bytes) {
   let text = '';
   for (const byte of bytes) {
@@ -39,7 +39,7 @@ export function percentEncoded(bytes) {
   return text;
 }
 
-/** Base64 as bytes; null when it is none. */
+/** Decodes base64; null when the text is invalid. */
 export function fromBase64(text) {
   try {
     return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
@@ -48,7 +48,7 @@ export function fromBase64(text) {
   }
 }
 
-/** Sixteen bytes a line: offset, hex, printable ASCII; at most so many bytes of it. */
+/** A hex dump of up to `most` bytes, 16 per line: offset, hex, printable ASCII. */
 export function hexDump(bytes, most) {
   const lines = [];
   const end = Math.min(bytes.length, most);
@@ -64,7 +64,7 @@ export function hexDump(bytes, most) {
   return lines.join('\n');
 }
 
-/** A key on one line, whatever is in it: text as it is, anything else escaped or as hex. */
+/** A one-line label for a key. Control characters are escaped; binary keys are shown as hex. */
 export function keyLabel(bytes) {
   const text = textOf(bytes);
   if (text === null) {
@@ -75,16 +75,15 @@ export function keyLabel(bytes) {
   });
 }
 
-/** Whether a one-line input shows the text as it is, so that it may be typed and edited there. */
+/** Whether a one-line input can hold the text unchanged. */
 export function fitsOneLine(text) {
   return !/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/.test(text);
 }
 
 /**
- * How a textarea can hold a text. It knows line feeds only, so a text with other line ends either
- * has them put back on saving or is not edited.
+ * Prepares text for a textarea, which supports only LF line endings. CRLF is restored on saving.
  *
- * @returns {text, eol}, or null when editing would change what was not touched
+ * @returns {text, eol}, or null when the text would not survive the round trip
  */
 export function forTextarea(text) {
   if (text.includes('\u0000')) {
@@ -98,14 +97,14 @@ export function forTextarea(text) {
   return restored === text ? { text: plain, eol: '\r\n' } : null;
 }
 
-/** What a textarea holds, with the line ends it came with. */
+/** Restores the original line endings of a textarea's text. */
 export function fromTextarea(text, eol) {
   return eol === '\n' ? text : text.replaceAll('\n', eol);
 }
 
 const UNIT_MILLIS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** Milliseconds of a duration such as 30s; null when it is none, as the balancer reads it. */
+/** Parses a duration such as 30s into milliseconds, like the balancer; null when invalid. */
 export function durationMillis(text) {
   const match = /^([0-9]{1,15})(ms|s|m|h|d)$/.exec(text);
   if (match === null) {

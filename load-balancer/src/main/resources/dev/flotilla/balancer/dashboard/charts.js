@@ -1,4 +1,4 @@
-// Requests per second and latency over the last half an hour, drawn by uPlot.
+// Requests per second and latency over the last 30 minutes, drawn by uPlot.
 
 import { byId, h, s, setText } from './dom.js';
 import { clock, micros, rate } from './format.js';
@@ -30,7 +30,7 @@ function colour(name) {
   return colours.getPropertyValue(name).trim();
 }
 
-/** Hours, minutes and, where lines are close, seconds. */
+/** Labels for the time axis. */
 function times(u, splits) {
   return splits.map((seconds) => clock(seconds * 1000));
 }
@@ -46,14 +46,14 @@ function axis(values, size) {
   };
 }
 
-/** The last half an hour up to the newest value. */
+/** The 30 minutes up to the newest value. */
 function timeRange(u) {
   const known = u.data[0];
   const end = known !== undefined && known.length > 0 ? known[known.length - 1] : Date.now() / 1000;
   return [end - HISTORY_SECONDS, end];
 }
 
-/** From 0 to a little above the highest. Pure. */
+/** From 0 to 10 % above the maximum. Pure. */
 export function rateRange(u, min, max) {
   return [0, max === null || max < 1 ? 1 : max * 1.1];
 }
@@ -128,7 +128,6 @@ class Chart {
     }
   }
 
-  /** Draws what came since. */
   update() {
     this.#plot.setData(this.#history.columns);
     this.#box.dataset.points = this.#history.columns[0].length;
@@ -141,7 +140,7 @@ class Chart {
   }
 
   #drawLegend() {
-    // uPlot moves its cursor while it is being made.
+    // uPlot calls the cursor hook from its constructor.
     if (this.#plot === undefined) {
       return;
     }

@@ -1,4 +1,4 @@
-// Questions before what cannot be undone, short messages after, and words for screen readers.
+// Confirmation dialogs, toasts and screen reader announcements.
 
 import { byId, h, icon, setText } from './dom.js';
 
@@ -6,11 +6,11 @@ const MOST_TOASTS = 4;
 const TOAST_MILLIS = 8_000;
 
 /**
- * Asks within the page.
+ * Shows a confirmation dialog.
  *
  * @param lines sentences below the title
- * @param verb on the button that goes ahead
- * @returns a promise of whether to go ahead
+ * @param verb label of the confirm button
+ * @returns a promise of whether the user confirmed
  */
 export function ask({ title, lines, verb, danger = true }) {
   const dialog = byId('confirm-dialog');
@@ -30,7 +30,7 @@ export function ask({ title, lines, verb, danger = true }) {
   });
 }
 
-/** A short message. What went well goes away by itself, what failed stays until it is closed. */
+/** Shows a toast. Successes disappear automatically; warnings and errors stay until closed. */
 export function toast(text, level = 'ok') {
   const box = byId('toasts');
   const close = h('button', {
@@ -60,7 +60,7 @@ export function toast(text, level = 'ok') {
   }
 }
 
-/** Says something to screen readers, when it differs from what was said last. */
+/** Announces a text to screen readers, unless it is unchanged. */
 export function announce(text) {
   setText(byId('announcer'), text);
 }

@@ -1,4 +1,4 @@
-// Making and changing DOM nodes in place. Data goes in as text only, never as markup.
+// Creates and updates DOM nodes. Data is inserted as text, never as markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
 
@@ -35,7 +35,7 @@ function fill(node, props, children) {
   return node;
 }
 
-/** One of the symbols in the page, as decoration: words stand beside it. */
+/** A decorative icon from the page's SVG symbols, hidden from screen readers. */
 export function icon(name) {
   return s('svg', { class: 'icon', 'aria-hidden': 'true' }, s('use', { href: `#i-${name}` }));
 }
@@ -51,7 +51,7 @@ export function setText(node, text) {
   }
 }
 
-/** Sets an attribute, or takes it away for null. */
+/** Sets an attribute, or removes it for null. */
 export function setAttr(node, name, value) {
   if (value === null || value === undefined) {
     if (node.hasAttribute(name)) {
@@ -82,9 +82,9 @@ const viewsOf = new WeakMap();
  * Makes the children of a node match a list, one view for each item. Views that stay keep their
  * nodes and, unless the order changed, are not moved, so focus and scroll positions survive.
  *
- * @param keyOf names an item; of two with one name the second is left out
+ * @param keyOf returns an item's key; duplicates are skipped
  * @param create makes a view `{root, update(item)}` for an item
- * @returns whether the focus was in a view that is gone
+ * @returns whether the focus was in a removed view
  */
 export function reconcile(parent, items, keyOf, create) {
   let views = viewsOf.get(parent);
@@ -124,7 +124,7 @@ export function reconcile(parent, items, keyOf, create) {
   return lostFocus;
 }
 
-/** Whether movement on the screen is unwelcome. */
+/** Whether the user prefers reduced motion. */
 export function calm() {
   return matchMedia('(prefers-reduced-motion: reduce)').matches;
 }

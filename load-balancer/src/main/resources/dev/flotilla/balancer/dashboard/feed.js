@@ -13,7 +13,7 @@ const SEVERITY = {
 
 const MOST_TEXT = 500;
 
-/** An event with every field there; null for one without a text. Pure. */
+/** Fills in an event's missing fields; null if it has no text. Pure. */
 export function feedEvent(raw) {
   if (typeof raw.text !== 'string') {
     return null;
@@ -34,8 +34,8 @@ export function feedEvent(raw) {
 }
 
 /**
- * The newest events, each once. A balancer that is connected to anew tells its last events again,
- * and one that was restarted counts from 1 again, so an event is known by more than its id.
+ * The newest events, without duplicates. The balancer resends events after a reconnect and reuses
+ * ids after a restart, so the id alone does not identify an event.
  */
 export class FeedLog {
   /** Newest first. */
@@ -47,9 +47,9 @@ export class FeedLog {
   }
 
   /**
-   * Takes an event in by its time.
+   * Inserts an event in time order.
    *
-   * @returns where it stands now, or -1 when it is known already or too old
+   * @returns its index, or -1 when it is a duplicate or too old
    */
   add(event) {
     if (this.#keys.has(event.key)) {
@@ -87,7 +87,7 @@ export class FeedView {
     }
   }
 
-  /** Takes an event as it came; it is shown by the next {@link update}. */
+  /** Queues a raw event for the next {@link update}. */
   take(raw) {
     const event = feedEvent(raw);
     if (event !== null) {

@@ -1,6 +1,6 @@
-// Numbers, times and lists as words. Pure: no DOM, no clock of its own.
+// Formats numbers, times and lists. Pure.
 
-/** Stands where a number is not known. */
+/** Placeholder for an unknown value. */
 export const NONE = '–';
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
@@ -25,7 +25,7 @@ export function rate(value) {
   return value < 9.95 ? value.toFixed(1) : whole.format(value);
 }
 
-/** A share of 1 as a percentage with one decimal. */
+/** A fraction as a percentage with one decimal. */
 export function percent(share) {
   return known(share) ? `${(share * 100).toFixed(1)} %` : NONE;
 }
@@ -73,7 +73,7 @@ export function seconds(value) {
   return rest === 0 ? text : `${text} ${rest} ${smaller}`;
 }
 
-/** A latency in microseconds with three digits or so. */
+/** Formats a latency given in microseconds, with up to three digits. */
 export function micros(value) {
   if (!known(value)) {
     return NONE;
@@ -140,7 +140,7 @@ export function when(epochMillis, now) {
   return text.startsWith(dateAndClock(now).split(' ')[0]) ? clock(epochMillis) : text;
 }
 
-/** The instant for a machine, or null. */
+/** An ISO 8601 timestamp, or null. */
 export function isoInstant(epochMillis) {
   return isInstant(epochMillis) ? new Date(epochMillis).toISOString() : null;
 }

@@ -1,4 +1,4 @@
-// The cards, one per group. With many groups: a filter, pages, and tables that fold.
+// The cards, one per group. With many groups: a filter, pages, and collapsible tables.
 
 import { byId, calm, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
 import { integer, NONE, percent, rate, size } from './format.js';
@@ -9,10 +9,10 @@ import { groupWord } from './verdict.js';
 
 const PAGE_SIZE = 12;
 
-/** From this many groups on there is a filter. */
+/** The filter is shown for this many groups or more. */
 const FILTER_FROM = 5;
 
-/** The groups that a filter lets through, those in trouble first. Pure. */
+/** The groups that match the filter, unhealthy ones first. Pure. */
 export function matching({ groups, findings }, text, onlyTrouble) {
   const wanted = text.trim().toLowerCase();
   const order = (group) => LEVELS.indexOf(levelOf(group, findings));
@@ -28,7 +28,7 @@ export function matching({ groups, findings }, text, onlyTrouble) {
   });
 }
 
-/** Where the tables of healthy groups are folded. */
+/** On narrow screens the tables of healthy groups are collapsed. */
 const NARROW = matchMedia('(max-width: 600px)');
 
 const LEVELS = ['bad', 'warn', 'ok'];
@@ -44,7 +44,7 @@ export class GroupsView {
   #actions;
   #page = 0;
   #state = null;
-  /** Whether a group's table is unfolded, for groups where that was chosen or forced by trouble. */
+  /** Whether a group's table is expanded. Set by the user, or when the group becomes unhealthy. */
   #unfolded = new Map();
 
   /** @param actions stepDown(group) and fault(action, node) */
@@ -156,7 +156,7 @@ export class GroupsView {
         return true;
       }
       if (level !== 'ok') {
-        // Stays open when the trouble is over, so that nothing moves under the reader.
+        // Stays expanded after recovery, to avoid a layout shift.
         this.#unfolded.set(group.name, true);
       }
     }

@@ -1,4 +1,4 @@
-// The top of the page: who this is, whether the data is fresh, and what is wrong, in one line.
+// The page header: cluster id, connection state and a one-line health summary.
 
 import { announce } from './dialogs.js';
 import { byId, setAttr, setIcon, setText, show } from './dom.js';
@@ -8,7 +8,7 @@ import { connectionWord, oldDataSentence, shownVerdict } from './verdict.js';
 
 const TITLE_MARK = { ok: '✓', warn: '!', bad: '✗', unknown: '?' };
 
-/** What the balancer does right now, in a line. Pure. */
+/** The balancer's current traffic in one line. Pure. */
 export function totalsLine(balancer) {
   const p99 = balancer.latencyMicros === null ? NONE : micros(balancer.latencyMicros.p99);
   return [
@@ -26,7 +26,7 @@ export class HeaderView {
   #oldTags = [...document.querySelectorAll('.old-tag')];
   #said = '';
 
-  /** Connection and verdict; called also while nothing comes, for the ages to grow. */
+  /** Draws connection state and health. Also called without new data, to update elapsed times. */
   update(snapshot, connection, now) {
     setAttr(document.documentElement, 'data-connection', connection.state);
     setAttr(byId('connection'), 'data-state', connection.state);
@@ -50,7 +50,7 @@ export class HeaderView {
     this.#say(connection.state, text);
   }
 
-  /** Tells screen readers what changed, not how long it has been so. */
+  /** Announces state changes to screen readers, without elapsed times. */
   #say(state, verdict) {
     const old = state === 'stale' || state === 'reconnecting';
     const words = old ? `The data is old: the event stream is ${state}. ${verdict}` : verdict;
@@ -60,7 +60,7 @@ export class HeaderView {
     }
   }
 
-  /** What a snapshot says about the cluster as a whole. */
+  /** Draws the cluster-wide fields of a snapshot. */
   describe(snapshot) {
     setText(byId('cluster-id'), snapshot.clusterId ?? NONE);
     setText(byId('version'), snapshot.version ?? NONE);

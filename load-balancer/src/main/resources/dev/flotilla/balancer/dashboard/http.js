@@ -1,17 +1,17 @@
-// Requests to the balancer and what it says when they fail (RFC 9457 problem documents).
+// HTTP requests to the balancer, and their errors (RFC 9457 problem documents).
 
-/** The balancer itself answers within 5 s; beyond this nobody does. */
+/** Well above the balancer's own timeout of 5 s. */
 const TIMEOUT_MILLIS = 15_000;
 
-/** A problem document is small; anything larger is none. */
+/** Larger bodies are not parsed as problem documents. */
 const MOST_PROBLEM_CHARS = 20_000;
 
-/** A request that was not answered with success. */
+/** A failed request. */
 export class Failure extends Error {
   /**
    * @param status of HTTP; 0 = no answer came
-   * @param outcome applied, not_applied or unknown; null where nothing could have happened
-   * @param revision of the key as the answer has it, as text; null = not said
+   * @param outcome applied, not_applied or unknown; null for reads
+   * @param revision the key's revision from the response, as text; null = missing
    */
   constructor({
     status,
@@ -33,7 +33,6 @@ export class Failure extends Error {
   }
 }
 
-/** The words for an outcome. */
 export function outcomeWord(outcome) {
   switch (outcome) {
     case 'not_applied':
@@ -53,7 +52,7 @@ function sentence(text) {
   return /[.!?]$/.test(first) ? first : `${first}.`;
 }
 
-/** A failure in full sentences: what, what became of it, whether to try again. */
+/** Describes a failure: the error, the outcome and whether a retry may help. */
 export function describe(failure) {
   const where = [failure.status === 0 ? null : failure.status, failure.code]
     .filter((part) => part !== null)
@@ -81,7 +80,7 @@ export function failureFrom(status, contentType, body, revision, writes) {
         });
       }
     } catch {
-      // Not what it says it is; told below.
+      // Invalid JSON: use the generic failure below.
     }
   }
   return new Failure({
@@ -104,9 +103,9 @@ function revisionOf(response) {
 /**
  * Sends a request and waits for its whole answer.
  *
- * @param signal ends it early; it then fails with an AbortError
+ * @param signal aborts the request with an AbortError
  * @returns {status, headers, body: Uint8Array}
- * @throws Failure when no answer came, or none of success
+ * @throws Failure when there is no response, or its status is not 2xx
  */
 export async function send(method, path, { headers = {}, body = null, signal = null } = {}) {
   const writes = method !== 'GET' && method !== 'HEAD';
@@ -164,7 +163,7 @@ export async function json(method, path, options) {
       return value;
     }
   } catch {
-    // Told below.
+    // Invalid JSON: reported below.
   }
   throw new Failure({
     status: answer.status,

@@ -8,7 +8,7 @@ import { list } from './kv.js';
 
 const PAGE_SIZE = 50;
 
-/** Pages one can go back; beyond, only to the first. */
+/** Maximum number of pages remembered for the back button. */
 const MOST_BACK = 200;
 
 export class KeyList {

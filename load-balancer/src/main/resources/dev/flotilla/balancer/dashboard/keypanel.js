@@ -1,4 +1,4 @@
-// What the key explorer's editor looks like; what it does is in keys.js.
+// The view of the key editor. Its logic is in keys.js.
 
 import { byId, setAttr, setText, show } from './dom.js';
 import { clock, NONE, seconds, size } from './format.js';
@@ -14,7 +14,10 @@ export class KeyPanel {
   #draftBox = byId('key-draft');
   #draft = null;
 
-  /** @param on what to do: load, save, remove, otherKey, loadNew, overwrite, keyTyped, valueTyped */
+  /**
+   * @param on event handlers: load, save, remove, otherKey, loadNew, overwrite, keyTyped,
+   *     valueTyped
+   */
   constructor(on) {
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
@@ -85,13 +88,13 @@ export class KeyPanel {
     this.#ttl.focus();
   }
 
-  /** Says what became of the last thing that was done; level ok, warn or bad. */
+  /** Shows the result of the last action; the level is ok, warn or bad. */
   tell(text, level = 'ok') {
     setText(this.#result, text);
     setAttr(this.#result, 'data-level', level);
   }
 
-  /** Offers to load or overwrite what somebody else wrote; null takes the offer away. */
+  /** Shows the reload and overwrite buttons after a conflict; null hides them. */
   offer(loadWord) {
     if (loadWord === null && this.#conflict.contains(document.activeElement)) {
       this.focusValue();
@@ -102,7 +105,7 @@ export class KeyPanel {
     }
   }
 
-  /** Keeps a text below the editor; null drops it. */
+  /** Shows an unsaved draft below the editor; null discards it. */
   keepDraft(text) {
     if (text === null && this.#draftBox.contains(document.activeElement)) {
       this.focusValue();
@@ -113,12 +116,12 @@ export class KeyPanel {
   }
 
   /**
-   * Draws all but the texts that are typed.
+   * Draws everything except the contents of the inputs.
    *
-   * @param loaded what was read; null = nothing
+   * @param loaded the loaded entry, or null
    * @param fixed whether the key is one that cannot be typed
-   * @param writing whether an answer is waited for
-   * @param dirty whether the value differs from what was read
+   * @param writing whether a write is in flight
+   * @param dirty whether the value has unsaved changes
    */
   draw({ loaded, fixed, writing, dirty }) {
     const found = loaded !== null && loaded.found;
@@ -146,7 +149,7 @@ export class KeyPanel {
     this.tick(loaded, Date.now());
   }
 
-  /** Shows how long what was read has to live. */
+  /** Shows the remaining time to live of the loaded entry. */
   tick(loaded, now) {
     let text = NONE;
     if (loaded !== null && loaded.found) {

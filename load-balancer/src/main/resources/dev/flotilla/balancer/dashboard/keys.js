@@ -1,4 +1,4 @@
-// The key explorer's editor: one key at a time, written only over the revision that was read.
+// The key editor. Writes are conditional on the revision that was read.
 
 import { fitsOneLine, fromTextarea, hexOf, keyLabel, textOf, utf8 } from './bytes.js';
 import { ask } from './dialogs.js';
@@ -28,11 +28,11 @@ export class KeyEditor {
     keyTyped: () => this.#keyTyped(),
     valueTyped: () => this.#draw(),
   });
-  /** A key that cannot be typed into a line of text; null = the key is what the input says. */
+  /** The key's bytes if a text input cannot hold them; null = use the input's text. */
   #fixed = null;
-  /** What was read or written last of this key; null = nothing was. */
+  /** The entry as last read or written; null = not loaded. */
   #loaded = null;
-  /** Answers to reads begun before this number changed are out of date. */
+  /** Incremented to discard the responses of earlier reads. */
   #turn = 0;
   #writing = false;
   /** Whether a write of this key had an unknown outcome since it was read. */
@@ -63,18 +63,18 @@ export class KeyEditor {
     }
   }
 
-  /** Shows how long the value shown has to live. */
+  /** Updates the displayed time to live. */
   tick(now) {
     this.#panel.tick(this.#loaded, now);
   }
 
-  /** Saves over the revision that was read, or creates the key when none was. */
+  /** Saves if the loaded revision is still current. Without one, only creates the key. */
   async save() {
     const etag = this.#loadedEtag();
     await this.#write(etag === null ? { absent: true } : { etag });
   }
 
-  /** Deletes the revision that was read, or whatever is there when none was. */
+  /** Deletes if the loaded revision is still current. Without one, deletes unconditionally. */
   async remove() {
     const key = this.#key();
     if (this.#writing || this.#lacksKey(key)) {
@@ -109,7 +109,7 @@ export class KeyEditor {
     return this.#loaded !== null && this.#loaded.found ? this.#loaded.etag : null;
   }
 
-  /** Another key in the input: what was read belongs to the one before. */
+  /** The key input has changed, so the loaded entry no longer applies. */
   #keyTyped() {
     const isOnlyShown = this.#loaded !== null && !this.#isDirty();
     if (isOnlyShown) {
@@ -175,7 +175,7 @@ export class KeyEditor {
     }
   }
 
-  /** Shows what was read. */
+  /** Shows the result of a read. */
   #took(key, answer) {
     const look = answer.found ? valueLook(answer.value) : valueLook(new Uint8Array());
     this.#panel.value = look.text;
@@ -255,7 +255,7 @@ export class KeyEditor {
   }
 
   /**
-   * Carries out a write and tells how it went.
+   * Runs a write and shows its result.
    *
    * @param act gets a function that says whether the key is still the one shown; returns a sentence
    */
@@ -289,7 +289,7 @@ export class KeyEditor {
     this.#panel.tell(`${keyLabel(key)}: ${what}. ${why(error)}`, 'bad');
   }
 
-  /** Loads what somebody else wrote; the text that was typed is kept below the editor. */
+  /** Reloads after a conflict. Unsaved text is kept as a draft below the editor. */
   async #loadNew() {
     const draft = this.#isDirty() ? this.#panel.value : null;
     await this.#read();

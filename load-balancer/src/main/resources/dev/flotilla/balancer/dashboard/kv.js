@@ -1,4 +1,4 @@
-// The REST door /v1/kv: one function for each operation on keys. No DOM.
+// Client for the REST API /v1/kv: one function for each operation on keys. No DOM.
 
 import { durationMillis, fromBase64, percentEncoded, textOf, utf8 } from './bytes.js';
 import { Failure, json, send } from './http.js';
@@ -6,7 +6,7 @@ import { Failure, json, send } from './http.js';
 /**
  * The path of a key.
  *
- * @throws Failure for a key that no browser can send: it takes `.` and `..` out of every path,
+ * @throws Failure for a key that no browser can send: browsers remove `.` and `..` from every path,
  *     percent-encoded or not
  */
 export function keyPath(key) {
@@ -24,7 +24,7 @@ export function keyPath(key) {
   return `/v1/kv/${percentEncoded(key)}`;
 }
 
-/** The ETag of an answer, without the mark that a compressing proxy puts before it. */
+/** The response's ETag, without the W/ prefix that a compressing proxy adds. */
 function etagOf(headers) {
   const etag = headers.get('ETag');
   if (etag !== null) {
@@ -34,7 +34,7 @@ function etagOf(headers) {
   return revision === null ? null : `"${revision}"`;
 }
 
-/** The revision within an ETag, as text: it may be larger than a number holds. */
+/** The revision within an ETag, as text: it may exceed a safe integer. */
 export function revisionIn(etag) {
   return etag === null ? null : etag.replaceAll('"', '');
 }
@@ -82,7 +82,7 @@ export async function get(key) {
  * Sets a key.
  *
  * @param condition see {@link preconditionHeaders}
- * @param ttl such as 30s; empty = it stays
+ * @param ttl such as 30s; empty = no expiry
  * @returns {created, etag, expiresAt, group, readAt}
  */
 export async function put(key, value, condition, ttl) {
@@ -104,7 +104,7 @@ export async function put(key, value, condition, ttl) {
 /**
  * Deletes a key.
  *
- * @returns whether it was there
+ * @returns whether the key existed
  */
 export async function remove(key, condition) {
   try {

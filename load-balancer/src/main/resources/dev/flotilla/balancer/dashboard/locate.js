@@ -1,4 +1,4 @@
-// Where does this key live: asks the balancer while a key is typed and follows the answer.
+// Looks up the slot, group and leader of a key while the user types it.
 
 import { utf8, percentEncoded, keyLabel } from './bytes.js';
 import { byId, setAttr, setText, show } from './dom.js';

@@ -1,6 +1,6 @@
-// Asks for a token when the balancer wants one. It goes into a cookie that no script can read.
+// The login dialog. The balancer stores the token in an HttpOnly cookie.
 
-/** A stream that is refused gives no reason, so somebody has to ask. */
+/** EventSource hides the HTTP status, so a separate request polls for 401. */
 const CHECK_MILLIS = 5_000;
 
 const dialog = document.createElement('dialog');
@@ -21,7 +21,7 @@ async function isNeeded() {
     const response = await fetch('/api/log-in', { cache: 'no-store' });
     return response.status === 401;
   } catch {
-    return false; // the balancer is away; the page says so elsewhere
+    return false; // the header already shows that the balancer is unreachable
   }
 }
 

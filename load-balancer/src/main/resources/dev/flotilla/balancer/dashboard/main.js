@@ -39,7 +39,7 @@ const locate = new LocateView((key) => editor.open(utf8(key)));
 
 const faulty = new Set();
 
-/** Draws one part; a fault in it must not stop the others, least of all the header. */
+/** Draws one view. An exception in it must not stop the other views. */
 function draw(name, part) {
   try {
     part();
@@ -57,7 +57,7 @@ function drawHeader() {
 
 let scheduled = false;
 
-/** Draws with the next frame; while nobody sees the page there is none. */
+/** Draws on the next animation frame. Hidden pages get no frames. */
 function schedule() {
   if (!scheduled) {
     scheduled = true;

@@ -3,10 +3,10 @@
 import { h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
 import { clock, integer, micros, millis, NONE, seconds, size } from './format.js';
 
-/** A member not heard of for this long stands out. */
+/** A member without contact for this long is highlighted. */
 const QUIET_MILLIS = 2_000;
 
-/** A voter this many entries behind its leader stands out, as in the balancer's findings. */
+/** A voter this many entries behind its leader is highlighted, as in the balancer's findings. */
 const FAR_BEHIND = 10_000;
 
 const SLOW_FSYNC_MICROS = 100_000;
@@ -33,7 +33,7 @@ const FAULTS = [
   ['restart', 'Restart'],
 ];
 
-/** Column titles; the last one is there only where faults may be made. */
+/** Column titles. The last column is shown only when fault injection is enabled. */
 const COLUMNS = [
   ['Node', 'node'],
   ['Role', 'part'],
@@ -46,12 +46,12 @@ const COLUMNS = [
   ['Inject a fault', 'faults'],
 ];
 
-/** How a role is called and which symbol stands for it; a role we do not know is called by its name. */
+/** The label and icon of a role. An unknown role uses its name as the label. */
 export function roleLook(role) {
   return ROLE[role] ?? { word: role.toLowerCase(), icon: 'follower' };
 }
 
-/** "12", or a dash for the leader itself and for who is not known. Pure. */
+/** The lag in entries; a dash for the leader or when unknown. Pure. */
 export function lagWord(member) {
   return member.role === 'LEADER' ? NONE : integer(member.lag);
 }
@@ -75,7 +75,7 @@ function faultCell(node, onFault) {
   return cell(8, h('span', { class: 'fault-buttons' }, ...buttons));
 }
 
-/** What a role is called, with a word where a vote would be expected and is lacking. Pure. */
+/** The role's label, with "no vote" for a non-voter in a role that usually votes. Pure. */
 export function roleWord(member) {
   const { word } = roleLook(member.role);
   return !member.voter && VOTING.has(member.role) ? `${word}, no vote` : word;

@@ -1,4 +1,4 @@
-// Sections of the runbook in a dialog. It knows the little Markdown that the runbook is written in.
+// Shows runbook sections in a dialog. Supports only the Markdown that the runbook uses.
 
 import { byId, h, setText } from './dom.js';
 

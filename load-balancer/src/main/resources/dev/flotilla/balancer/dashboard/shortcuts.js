@@ -1,4 +1,4 @@
-// Keys for those who do not want the mouse. None while somebody types; all can be switched off.
+// Keyboard shortcuts. They are inactive in text fields and can be switched off.
 
 import { byId } from './dom.js';
 import { store, stored } from './theme.js';
@@ -11,7 +11,7 @@ const MOST_DIGITS = 4;
 
 const TYPED_INTO = new Set(['text', 'search', 'number', 'email', 'url', 'password', 'tel']);
 
-/** Whether keys pressed in a node are text. */
+/** Whether the node is a field that consumes key presses. */
 export function isTyping(node) {
   if (!(node instanceof Element)) {
     return false;
@@ -36,7 +36,7 @@ export class GoTo {
     this.#onNumber = onNumber;
   }
 
-  /** Takes a key; returns whether it was for us. */
+  /** Handles a key press; returns whether it was consumed. */
   take(key) {
     if (key === 'g') {
       this.#digits = '';
@@ -72,7 +72,7 @@ export class GoTo {
 }
 
 /**
- * Listens.
+ * Installs the key listener.
  *
  * @param actions {key: action}
  * @param onNumber called with the number typed after g

@@ -1,15 +1,15 @@
-// What the page knows: the newest snapshot and a bounded past. No DOM.
+// The page's state: the newest snapshot and a bounded history. No DOM.
 
 /** How far back charts and strips reach. */
 export const HISTORY_SECONDS = 1_800;
 
-/** After this long without data a line is broken rather than drawn through. */
+/** After this long without data, charts show a gap. */
 const GAP_SECONDS = 12;
 
-/** Moments of the past are this far apart, unless something changed. */
+/** Interval between history samples, unless the state changes. */
 const MOMENT_MILLIS = 5_000;
 
-/** Snapshots may come faster than they should; the past is bounded all the same. */
+/** Bounds the history even if snapshots arrive too fast. */
 const MOST_POINTS = 2 * HISTORY_SECONDS;
 
 const MOST_GROUPS = 1024;
@@ -112,7 +112,7 @@ function finding(raw, at) {
   };
 }
 
-/** A link that may be followed: http or https, or null. */
+/** Returns the URL if it is http or https, otherwise null. */
 export function safeLink(value) {
   try {
     const url = new URL(value);
@@ -122,7 +122,7 @@ export function safeLink(value) {
   }
 }
 
-/** A snapshot with every field there and of its kind, groups and members in the order of their ids. */
+/** Validates field types, fills in defaults, and sorts groups and members by id. */
 export function normalise(raw) {
   const from = object(raw);
   const at = number(from.at) ?? 0;
@@ -219,14 +219,14 @@ export class History {
 /** Everything the views draw from. */
 export class State {
   snapshot = null;
-  /** put, get, delete, scan, failed: per second. */
+  /** get, put, delete, scan, failed: per second. */
   rates = new History(5);
   /** p50, p99, p99.9: microseconds. */
   latency = new History(3);
-  /** [{at, lost, endangered}]: names of the groups that took no writes, or hardly could. */
+  /** [{at, lost, endangered}]: names of the groups that took no writes, or had warnings. */
   moments = [];
 
-  /** Takes in the minutes before the page was opened, or since the stream broke. */
+  /** Replaces the history with the one that the balancer sends on connecting. */
   acceptPast(raw) {
     this.rates.clear();
     this.latency.clear();
@@ -238,7 +238,7 @@ export class State {
     }
   }
 
-  /** Takes in a snapshot as it came. */
+  /** Applies a raw snapshot. */
   accept(raw) {
     const snapshot = normalise(raw);
     this.snapshot = snapshot;
@@ -255,7 +255,7 @@ export class State {
     this.latency.push(at, [l.p50, l.p99, l.p999].map((v) => (v === null ? null : Math.max(1, v))));
   }
 
-  /** Keeps a moment if it is news; the newest is always the last one. */
+  /** Appends a sample. It replaces the last one if that is recent and unchanged. */
   #pushMoment(at, lost, endangered) {
     const moment = { at, lost: new Set(lost), endangered: new Set(endangered), key: `${lost}/${endangered}` };
     const [before, last] = this.moments.slice(-2);

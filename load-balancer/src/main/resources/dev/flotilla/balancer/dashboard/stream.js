@@ -1,12 +1,12 @@
-// The event stream, and an honest word about it: live, stale, reconnecting, paused.
+// The event stream and its connection state: live, stale, reconnecting or paused.
 
-/** Snapshots come once a second; after this long without one, what is shown is old. */
+/** Snapshots come once a second; after this long without one, the data is stale. */
 export const STALE_MILLIS = 3_000;
 
-/** A stream that is open and silent for this long is given up and opened anew. */
+/** A stream without data for this long is reopened. */
 const SILENT_MILLIS = 10_000;
 
-/** A page nobody sees lets go of its stream: a browser has only six connections per server. */
+/** A page hidden this long closes its stream: browsers allow six connections per server. */
 const HIDDEN_MILLIS = 300_000;
 
 const FIRST_RETRY_MILLIS = 500;
@@ -19,9 +19,9 @@ export function retryMillis(attempt) {
 }
 
 /**
- * One EventSource after another. The browser's own reconnecting is not relied upon: it gives up
- * for good on an answer such as 502, never notices a connection that went silent, and hands the id
- * of the last event to a balancer that was restarted and counts from 1 again.
+ * An EventSource with custom reconnection. The browser's own stops permanently after a status such
+ * as 502, does not detect a stalled connection, and sends an outdated event id to a restarted
+ * balancer.
  */
 export class Stream {
   #url;
@@ -102,7 +102,7 @@ export class Stream {
     return this.#now() - this.#lastDataAt > STALE_MILLIS ? 'stale' : 'live';
   }
 
-  /** The watchdog: retries that are due, streams that went silent, pages that nobody sees. */
+  /** Runs due retries, detects stalled streams and pauses hidden pages. */
   check() {
     const now = this.#now();
     if (this.#hiddenSince > 0 && now - this.#hiddenSince > HIDDEN_MILLIS && !this.#paused) {
@@ -119,7 +119,7 @@ export class Stream {
     this.#onChange();
   }
 
-  /** Says whether the page can be seen. */
+  /** Called when the page's visibility changes. */
   seen(visible) {
     this.#hiddenSince = visible ? 0 : this.#now();
     if (visible && this.#paused) {
@@ -182,7 +182,7 @@ export class Stream {
   }
 }
 
-/** JSON that is an object; null for anything else. */
+/** Parses a JSON object; null for anything else. */
 function parsed(data) {
   try {
     const value = JSON.parse(data);

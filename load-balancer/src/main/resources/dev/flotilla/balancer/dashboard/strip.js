@@ -1,4 +1,4 @@
-// How a group was over the last half an hour, as a strip: green, amber, red, empty where not known.
+// A group's health over the last 30 minutes as a bar: green, amber, red, or empty if unknown.
 
 import { h, reconcile, s, setAttr, setText } from './dom.js';
 import { clock } from './format.js';
@@ -10,7 +10,7 @@ const SPAN_MILLIS = HISTORY_SECONDS * 1000;
 const GAP_MILLIS = 15_000;
 
 /**
- * Stretches of time in which a group was well or not. Pure.
+ * Merges a group's samples into intervals of equal health. Pure.
  *
  * @param moments [{at, lost: Set, endangered: Set}], ascending
  * @returns [{from, to, level: ok|warn|bad}]
@@ -58,7 +58,7 @@ export function strip() {
           update: ({ from, to, level }) => {
             setAttr(bar, 'class', `strip-${level}`);
             setAttr(bar, 'x', x(from).toFixed(1));
-            // A moment of trouble is worth a line that can be seen.
+            // A minimum width keeps short outages visible.
             setAttr(bar, 'width', Math.max(level === 'ok' ? 0 : 3, x(to) - x(from)).toFixed(1));
           },
         };

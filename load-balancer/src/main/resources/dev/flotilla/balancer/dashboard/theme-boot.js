@@ -4,7 +4,7 @@
   try {
     mode = localStorage.getItem('flotilla.theme');
   } catch {
-    // No storage: the system's theme it is.
+    // Storage is unavailable: use the system theme.
   }
   const light =
     mode === 'light' || (mode !== 'dark' && matchMedia('(prefers-color-scheme: light)').matches);

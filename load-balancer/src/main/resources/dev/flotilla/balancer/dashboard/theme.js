@@ -13,7 +13,7 @@ export function effective(mode, systemIsDark) {
   return mode === 'dark' || mode === 'light' ? mode : systemIsDark ? 'dark' : 'light';
 }
 
-/** What is stored under a name, or null; storage may be forbidden. */
+/** Reads from localStorage; null when the item is missing or storage is blocked. */
 export function stored(name) {
   try {
     return localStorage.getItem(name);
@@ -30,7 +30,7 @@ export function store(name, value) {
       localStorage.setItem(name, value);
     }
   } catch {
-    // The choice then holds until the page is left.
+    // Storage is blocked: the setting lasts only for this page load.
   }
 }
 

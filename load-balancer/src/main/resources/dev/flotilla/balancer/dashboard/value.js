@@ -1,4 +1,4 @@
-// What a value read looks like in the editor: text to edit, or something only to look at. Pure.
+// Prepares values for the editor, as editable text or a read-only preview. Pure.
 
 import { durationMillis, forTextarea, hexDump, textOf } from './bytes.js';
 import { size } from './format.js';
@@ -56,9 +56,9 @@ export function savingMeans(loaded) {
 }
 
 /**
- * What a 412 means to who sees it.
+ * Explains a write conflict (412) to the user.
  *
- * @param loaded what was read; null = nothing
+ * @param loaded the loaded entry, or null
  * @param doubt whether an earlier write of this key had an unknown outcome
  */
 export function conflictSentence(loaded, failure, doubt) {
@@ -75,7 +75,7 @@ export function conflictSentence(loaded, failure, doubt) {
 }
 
 /**
- * What stands in the way of saving; null = nothing.
+ * The reason why the value cannot be saved; null = it can.
  *
  * @returns {text, isTtl}
  */

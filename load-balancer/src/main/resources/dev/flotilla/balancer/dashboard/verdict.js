@@ -1,4 +1,4 @@
-// The state of the whole in a line, and how fresh it is. Pure: snapshots in, sentences out.
+// Summary texts for cluster health and connection state. Pure.
 
 import { clock, count, rate, seconds } from './format.js';
 
@@ -30,7 +30,7 @@ export function verdict(snapshot) {
   return { level, text: snapshot.conclusion };
 }
 
-/** The verdict as it may be shown: what is old is said to be old. */
+/** The verdict for display, marked as outdated unless the stream is live. */
 export function shownVerdict(snapshot, connection) {
   if (snapshot === null) {
     const text =
@@ -88,7 +88,7 @@ export function oldDataSentence(connection, now) {
   return `Everything below is old: the last data came at ${at}, ${age} ago. The event stream broke. ${trying}`;
 }
 
-/** What taking voters of a node away would do; empty when every group keeps its quorum. */
+/** Describes the groups that would lose their quorum without this node. */
 export function quorumsAtStake(snapshot, node) {
   const lost = [];
   for (const group of snapshot.groups) {

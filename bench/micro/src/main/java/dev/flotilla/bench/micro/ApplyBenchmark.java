@@ -21,13 +21,12 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * The state machine applies an entry of 64 SETs of one client, each of which replaces a key's
- * record and the client's session in the key's slot. Flushes and compactions of RocksDB happen as
- * they fall due, on their own threads.
+ * Measures applying an entry with 64 SETs from one client. Each SET updates a key's record and the
+ * client's session in the key's slot. RocksDB flushes and compacts in the background.
  */
 public class ApplyBenchmark extends MicroBenchmark {
 
-  /** What is under the state machine, behind a cache of records in both cases. */
+  /** The storage engine behind the write-back cache. */
   public enum Engine {
     ROCKSDB,
     /** A tree on the heap. */
@@ -36,7 +35,7 @@ public class ApplyBenchmark extends MicroBenchmark {
 
   private static final int RECORD_BYTES = 64 << 20;
 
-  /** Different commands; afterwards they come again. */
+  /** Number of distinct commands, used cyclically. */
   private static final int COMMANDS = 32_768;
 
   @Param Engine engine = Engine.MEMORY;

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.openjdk.jmh.annotations.Benchmark;
 
-/** A client's way in and out: its requests, the commands in them, the entry they share, replies. */
+/** Measures encoding and decoding of client requests, commands, entry payloads and replies. */
 public class ClientCodecBenchmark extends MicroBenchmark {
   private static final int RESULT_BYTES = 8;
 
@@ -49,13 +49,13 @@ public class ClientCodecBenchmark extends MicroBenchmark {
     frame = CommandFrame.encode(commands);
   }
 
-  /** One command, at the client. */
+  /** Encodes one command, as the client does. */
   @Benchmark
   public ByteString commandEncode() {
     return SetCommands.command(key, value, ++seq).toByteString();
   }
 
-  /** One command, as the state machine reads it: key and value stay where they are. */
+  /** Decodes one command without copying key and value, as the state machine does. */
   @Benchmark
   public Command commandDecode() throws IOException {
     CodedInputStream input = UnsafeByteOperations.unsafeWrap(command).newCodedInput();
@@ -63,25 +63,24 @@ public class ClientCodecBenchmark extends MicroBenchmark {
     return Command.parseFrom(input);
   }
 
-  /** A message of 64 requests, as gRPC has it parsed: from an array, commands copied out of it. */
+  /** Decodes 64 requests as gRPC does: from an array, copying the commands. */
   @Benchmark
   public RequestBatch requestsDecode() throws IOException {
     return RequestBatch.parseFrom(requests);
   }
 
-  /** 64 commands into the payload of the entry they share. */
+  /** Encodes 64 commands into one entry payload. */
   @Benchmark
   public byte[] frameEncode() {
     return CommandFrame.encode(commands);
   }
 
-  /** And out of it. */
   @Benchmark
   public List<byte[]> frameDecode() {
     return CommandFrame.decode(frame);
   }
 
-  /** A message of 64 replies, made and written to an array that is there already. */
+  /** Builds 64 replies and encodes them into a preallocated array. */
   @Benchmark
   public int repliesEncode() throws IOException {
     ReplyBatch.Builder batch = ReplyBatch.newBuilder();

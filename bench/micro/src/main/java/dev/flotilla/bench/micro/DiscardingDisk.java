@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * A disk that takes everything and keeps only the names of files: what is left of a writer's time
- * is its own. What is written is copied once, as a kernel would. Any thread.
+ * A disk that keeps file names but discards data, to measure a writer without I/O. Data is copied
+ * once, as a kernel would do. Thread-safe.
  */
 final class DiscardingDisk implements Disk {
   private static final int COPY_BYTES = 64 << 10;

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Node 1's replica of a group of three, and of what it asks for only what a benchmark needs to go
- * on. Its log is never read: what is asked for is in the core's memory.
+ * Drives the Raft core of node 1 in a group of three, and records only the effects that benchmarks
+ * need. The log is never read, because all needed entries are in the core's memory.
  */
 final class DrivenCore implements Effects {
-  /** How much later each step comes than the one before. */
+  /** Simulated time between two steps. */
   private static final long STEP_NANOS = 1_000;
 
   private final RaftCore core;
@@ -69,22 +69,22 @@ final class DrivenCore implements Effects {
     step(new Input.Receive(message, Replicas.incarnation(message.from())));
   }
 
-  /** The log is on disk as far as it goes. */
+  /** Reports the whole log as durable. */
   void durable() {
     step(new Input.LogDurable(lastIndex, Replicas.TERM));
   }
 
-  /** A follower says that it has the log as far as it goes. */
+  /** Simulates a follower acknowledging the whole log. */
   void acknowledge(int node) {
     receive(new Message.AppendEntriesReply(node, 1, Replicas.TERM, true, lastIndex, 0, 0, 0));
   }
 
-  /** A follower answers the last round. */
+  /** Simulates a follower's reply to the last heartbeat round. */
   void answerRound(int node) {
     receive(new Message.HeartbeatReply(node, 1, Replicas.TERM, round));
   }
 
-  /** The state machine has applied what was handed over. */
+  /** Reports all committed entries as applied. */
   void applied() {
     step(new Input.Applied(announced));
   }
@@ -97,7 +97,7 @@ final class DrivenCore implements Effects {
     return lastIndex;
   }
 
-  /** What may be applied. */
+  /** The index up to which entries may be applied. */
   long announced() {
     return announced;
   }
@@ -106,7 +106,7 @@ final class DrivenCore implements Effects {
     return readsReady;
   }
 
-  /** Messages it wanted to send so far. */
+  /** The number of messages emitted so far. */
   long sent() {
     return sent;
   }

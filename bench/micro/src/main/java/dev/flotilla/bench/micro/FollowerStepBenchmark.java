@@ -3,15 +3,15 @@ package dev.flotilla.bench.micro;
 import dev.flotilla.raft.core.Message;
 import org.openjdk.jmh.annotations.Benchmark;
 
-/** A follower's core; node 2 leads. */
+/** Measures a follower's Raft core. Node 2 is the leader. */
 public class FollowerStepBenchmark extends MicroBenchmark {
   private final byte[] payload = new byte[VALUE_BYTES];
   private final DrivenCore follower = new DrivenCore();
   private long round;
 
   /**
-   * A request with 64 entries, which are made here; they are on disk, and those before them are
-   * applied: three steps.
+   * Three steps: receive 64 entries, report them durable, report the previous ones applied.
+   * Includes creating the entries.
    */
   @Benchmark
   public long append() {
@@ -33,7 +33,6 @@ public class FollowerStepBenchmark extends MicroBenchmark {
     return follower.sent();
   }
 
-  /** A heartbeat. */
   @Benchmark
   public long heartbeat() {
     follower.receive(

@@ -3,9 +3,9 @@ package dev.flotilla.bench.micro;
 import dev.flotilla.raft.core.Input;
 import org.openjdk.jmh.annotations.Benchmark;
 
-/** A leader's core: what its group of three costs it, without disk and wire. */
+/** Measures a leader's Raft core in a group of three, without disk or network. */
 public class LeaderStepBenchmark extends MicroBenchmark {
-  /** An entry of 64 commands; all entries share it. */
+  /** A payload the size of 64 commands, shared by all entries. */
   private final byte[] payload = new byte[BATCH * (VALUE_BYTES + 64)];
 
   private final DrivenCore leader = DrivenCore.leader();

@@ -16,20 +16,20 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * A group's entries into the write-ahead log, one batch and one sync at a time. Making the entries
- * is part of it. As in a node, segments are made on another thread, and the log is compacted.
+ * Measures appends to the write-ahead log, with one sync per batch. Includes creating the entries.
+ * As in a node, another thread allocates segments, and the log is compacted.
  */
 public class LogAppendBenchmark extends MicroBenchmark {
 
-  /** What lies under the log. */
+  /** The log's storage. */
   public enum Medium {
-    /** {@link DiscardingDisk}: the log's own time. */
+    /** {@link DiscardingDisk}: no I/O. */
     NONE,
-    /** A folder of this machine, with the fsync. */
+    /** A local directory, with fsync. */
     DISK
   }
 
-  /** Entries the group holds before half of them are given back. */
+  /** When the log exceeds this many entries, half of them are compacted. */
   private static final int KEPT = 65_536;
 
   @Param({"1", "64"})

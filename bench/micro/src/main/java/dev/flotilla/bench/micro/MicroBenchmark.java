@@ -10,7 +10,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** How a benchmark here is run when the command line says nothing else: one thread, a new JVM. */
+/** Default JMH settings for all micro-benchmarks: one thread, one forked JVM. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -18,9 +18,8 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public abstract class MicroBenchmark {
-  /** The commands, requests or entries that travel together where a piece takes several. */
+  /** Commands, requests or entries per batch. */
   protected static final int BATCH = 64;
 
-  /** Bytes of a value. */
   protected static final int VALUE_BYTES = 128;
 }

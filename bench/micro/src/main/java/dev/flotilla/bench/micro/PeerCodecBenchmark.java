@@ -18,12 +18,12 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
-/** 64 commands on their way from a leader to a follower, and the follower's answer. */
+/** Measures encoding and decoding of an AppendEntries message with 64 commands. */
 public class PeerCodecBenchmark extends MicroBenchmark {
 
   /**
-   * The 64 commands share one entry, as those of one pass do, or have one each, as when a follower
-   * catches up with a quiet time.
+   * Entries that hold the 64 commands: 1 as under load, or 64 as when a follower catches up on
+   * unbatched writes.
    */
   @Param({"1", "64"})
   int entries;
@@ -52,13 +52,13 @@ public class PeerCodecBenchmark extends MicroBenchmark {
     appendBytes = Arrays.copyOf(out, appendEncode());
   }
 
-  /** From the core's message to bytes in an array that is there already. */
+  /** Encodes the core's message into a preallocated array. */
   @Benchmark
   public int appendEncode() throws IOException {
     return encode(append);
   }
 
-  /** From bytes to the core's message: gRPC's parsing, then ours. */
+  /** Parses the protobuf and converts it to the core's message. */
   @Benchmark
   public Optional<Message> appendDecode() throws IOException {
     RaftMessage message = MessageBatch.parseFrom(appendBytes).getMessages(0);

@@ -13,9 +13,8 @@ import org.openjdk.jmh.results.Result;
 import org.openjdk.jmh.results.ScalarResult;
 
 /**
- * The processor time an operation takes, in nanoseconds: of the whole process, so with what it
- * leaves to other threads and to the collector. On a machine that others use too this says more
- * than the time that passes.
+ * Reports the process's CPU time per operation in nanoseconds, including background threads and
+ * garbage collection. On a shared machine this is more reliable than elapsed time.
  */
 public final class ProcessorTimeProfiler implements InternalProfiler {
   private static final String LABEL = "cpu.time.norm";

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** A group of three in its everyday life: every node is bound to its replica, the term is 1. */
+/** Fixtures for a group of three in steady state: all replicas are registered, the term is 1. */
 final class Replicas {
   static final int GROUP = 1;
   static final long TERM = 1;
 
-  /** The stamp of every entry, milliseconds since 1970. */
+  /** The timestamp of every entry, milliseconds since 1970. */
   static final long STAMP_MILLIS = 1_700_000_000_000L;
 
   private Replicas() {}
@@ -38,7 +38,7 @@ final class Replicas {
     return new SnapshotMeta(0, 0, membership());
   }
 
-  /** Entries that follow an index. All hold the same payload: nobody may change one. */
+  /** Entries that follow an index. They share the payload array, which must not be modified. */
   static List<Entry> entriesAfter(long index, int count, byte[] payload) {
     List<Entry> entries = new ArrayList<>(count);
     for (int i = 1; i <= count; i++) {

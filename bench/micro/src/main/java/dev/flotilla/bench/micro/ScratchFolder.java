@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A new folder on a real disk, where {@code java.io.tmpdir} points; gone when it is closed. */
+/** A temporary directory under {@code java.io.tmpdir}, deleted on close. */
 record ScratchFolder(Path path) implements AutoCloseable {
   static ScratchFolder create() throws IOException {
     return new ScratchFolder(Files.createTempDirectory("flotilla-micro-"));

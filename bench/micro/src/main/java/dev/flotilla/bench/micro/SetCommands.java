@@ -11,18 +11,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A client's SETs as bytes, each with the next sequence number. Numbers are written into commands
- * that were encoded before: with five bytes in every one of them they stand at a fixed place. So
- * the machine that applies the commands is measured, and not who makes them.
+ * Pre-encoded SET commands, which keep encoding out of the measurement. Sequence numbers are
+ * patched in place: each is a five-byte varint at a fixed offset.
  */
 final class SetCommands {
-  /** From here to 2^35 a number takes five bytes. */
+  /** Varints from 2^28 up to 2^35 take five bytes. */
   private static final long FIRST_SEQ = 1L << 28;
 
-  /** As many of a client's commands may be unanswered: those after {@code acked_below}. */
+  /** The distance between {@code acked_below} and {@code seq}. */
   private static final int OUTSTANDING = 256;
 
-  // Two fixed64 fields with their tags, then the tag.
+  // Offset of {@code seq}: after two tagged fixed64 fields and its own tag.
   private static final int SEQ_AT = 19;
   private static final int VARINT_BYTES = 5;
   private static final int ACKED_BELOW_AT = SEQ_AT + VARINT_BYTES + 1;
@@ -34,9 +33,8 @@ final class SetCommands {
   private long seq = FIRST_SEQ + OUTSTANDING;
 
   /**
-   * @param count how many different commands, a multiple of {@code batch}; after the last comes the
-   *     first
-   * @param keys they are about so many keys, drawn uniformly
+   * @param count number of distinct commands, used cyclically; a multiple of {@code batch}
+   * @param keys number of keys, chosen uniformly
    */
   SetCommands(int count, int batch, int keys, SplittableRandom random) {
     if (count % batch != 0) {
@@ -52,7 +50,7 @@ final class SetCommands {
     view = Collections.unmodifiableList(Arrays.asList(this.batch));
   }
 
-  /** The key with a number: 16 bytes. */
+  /** The 16-byte key for a number. */
   static byte[] key(int number) {
     return "key-%012d".formatted(number).getBytes(StandardCharsets.UTF_8);
   }
@@ -73,7 +71,7 @@ final class SetCommands {
         .build();
   }
 
-  /** The next commands; good until the next call. */
+  /** The next commands; valid until the next call. */
   List<byte[]> nextBatch() {
     for (int i = 0; i < batch.length; i++) {
       byte[] command = commands[next + i];
@@ -86,7 +84,7 @@ final class SetCommands {
     return view;
   }
 
-  /** The last number given. */
+  /** The last sequence number assigned. */
   long seq() {
     return seq;
   }

@@ -1,6 +1,6 @@
 /**
- * Micro-benchmarks of the pieces that every request goes through, one at a time, without threads
- * and sockets in between: how long a piece takes, and how many bytes it allocates.
+ * Micro-benchmarks of the components on the request path. Each measures time and allocation of one
+ * component in isolation.
  */
 @NullMarked
 package dev.flotilla.bench.micro;

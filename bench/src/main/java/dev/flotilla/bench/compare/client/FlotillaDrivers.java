@@ -13,19 +13,19 @@ import java.util.Map;
 /** The first server is the balancer, the others are the nodes. */
 public final class FlotillaDrivers implements SystemDrivers {
 
-  /** Native streams to the leaders, shared by all operations under way. */
+  /** Native streams to the leaders, shared by all concurrent operations. */
   public static final String STREAM = "stream";
 
-  /** Native streams to the leaders, and an identity, for each operation under way. */
+  /** One client, with its own streams and identity, per concurrent operation. */
   public static final String STREAM_SEPARATE = "stream-separate";
 
-  /** Form posts to the balancer, a keep-alive connection for each operation under way. */
+  /** Form posts to the balancer, a keep-alive connection per concurrent operation. */
   public static final String FORM = "form";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int EVENT_LOOPS = 1;
 
-  // Each has event loops, which end with the process.
+  // Cached by client type, because their event loops run until the process exits.
   private final Map<String, NativeDrivers> streams = new HashMap<>();
 
   @Override

@@ -16,7 +16,7 @@ import io.netty.handler.codec.DecoderException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A connection for each operation that is under way, as redis-benchmark has it. */
+/** One connection per concurrent operation, like redis-benchmark. */
 public final class RedisDrivers implements SystemDrivers {
 
   public static final String RESP = "resp";
@@ -39,7 +39,7 @@ public final class RedisDrivers implements SystemDrivers {
 
     /**
      * @param line the first line: {@code +OK}, {@code -ERR ...}, {@code $128}
-     * @param value what follows a length; empty for other lines
+     * @param value the content of a bulk string; otherwise empty
      */
     record Answer(String line, byte[] value) {}
 
@@ -82,7 +82,7 @@ public final class RedisDrivers implements SystemDrivers {
     }
   }
 
-  /** Two kinds of answer are too little for a library's codec. */
+  /** Decodes single-line replies and bulk strings, the only replies to SET and GET. */
   private static final class AnswerDecoder extends ByteToMessageDecoder {
     private static final int MAX_LINE_BYTES = 1 << 10;
 

@@ -7,17 +7,15 @@ import java.util.List;
 
 /**
  * The drivers of one system. Implementations have a public constructor without parameters: the
- * client process is told a class name, because some systems' libraries must not be loaded beside
- * each other.
+ * client process loads them by name, because the libraries of some systems conflict.
  */
 public interface SystemDrivers {
 
   /**
-   * @param shape one of the names under which {@code Systems} lists the system's kinds of client
-   * @param cluster what the servers call themselves together; empty when they have no name
+   * @param shape a client type listed in {@code Systems}
+   * @param cluster the cluster id; empty if the system has none
    * @param servers host:port of each, in the order that these drivers expect
-   * @throws IOException when the servers cannot be asked what the drivers need to know; a system
-   *     that was just started is asked again
+   * @throws IOException when the servers cannot be queried; the caller retries during startup
    * @throws IllegalArgumentException for a shape this system does not have
    */
   Driver.Factory shaped(String shape, String cluster, List<String> servers) throws IOException;

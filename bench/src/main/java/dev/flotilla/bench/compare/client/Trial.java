@@ -46,12 +46,12 @@ public final class Trial {
    * One benchmark case.
    *
    * @param shape the client type, as {@link SystemDrivers} names it
-   * @param outstanding operations under way at any time
+   * @param outstanding operations in flight
    */
   public record Cell(String shape, Work work, int outstanding) {}
 
   /**
-   * What was asked for. Times in seconds.
+   * The settings of a run. Times in seconds.
    *
    * @param writesFirstSeconds total warm-up with writes before the first cell, divided among the
    *     client types
@@ -68,10 +68,10 @@ public final class Trial {
       String serverHeap) {}
 
   /**
-   * What the client process is told.
+   * The input of the client process.
    *
    * @param drivers class name of the system's {@link SystemDrivers}
-   * @param pids of every process that serves
+   * @param pids of all server processes
    */
   public record Plan(
       String drivers,
@@ -82,7 +82,7 @@ public final class Trial {
       Settings settings) {}
 
   /**
-   * What one cell gave.
+   * The result of one benchmark case.
    *
    * @param operations that succeeded in the measured time
    * @param seconds the measured time
@@ -143,9 +143,6 @@ public final class Trial {
   private final Dataset data;
   private final List<Long> serverPids;
 
-  /**
-   * @param serverPids every process that serves
-   */
   Trial(Shapes shapes, Settings settings, List<Long> serverPids) {
     this.shapes = shapes;
     this.settings = settings;

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Flotilla as {@code flotilla up --processes} starts it: a process for each of three nodes a group
- * and one for the balancer. The addresses are the balancer's, then the nodes'.
+ * Starts Flotilla with {@code flotilla up --processes}: three node processes per group and one
+ * balancer. The balancer's address comes first in the result.
  */
 public final class FlotillaStarter implements Starter {
 
@@ -19,8 +19,8 @@ public final class FlotillaStarter implements Starter {
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
   private static final long PAUSE_MILLIS = 200;
   private static final String NAME = "up";
-  // What the supervisor prints once every group has a leader. A client that asks earlier may not
-  // hear of all groups.
+  // The supervisor prints this once every group has a leader. A client that connects earlier may
+  // not discover all groups.
   private static final String READY = "\"ready\":true";
 
   private final int groups;
@@ -49,7 +49,7 @@ public final class FlotillaStarter implements Starter {
             "--base-port=" + port,
             "--data-dir=" + data,
             "--output=json");
-    // As the other JVM systems have it; the script's own limits are lower.
+    // The same heap as the other JVM systems; the script's default is smaller.
     String heap = "-Xms" + site.serverHeap() + " -Xmx" + site.serverHeap();
     Map<String, String> environment =
         Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", site.javaHome().toString());

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Addresses of this machine, and the programs on it. */
+/** Helpers for loopback ports and locally installed programs. */
 final class Loopback {
   static final String HOST = "127.0.0.1";
 
@@ -16,7 +16,7 @@ final class Loopback {
   /**
    * Consecutive addresses.
    *
-   * @throws IOException when somebody listens at one of them already
+   * @throws IOException when one of the ports is in use
    */
   static List<String> addresses(int firstPort, int count) throws IOException {
     for (int port = firstPort; port < firstPort + count; port++) {
@@ -29,7 +29,7 @@ final class Loopback {
 
   static void checkFree(int port) throws IOException {
     try (ServerSocket socket = new ServerSocket()) {
-      // As servers do: what a connection left behind does not count as taken.
+      // Ignores sockets in TIME_WAIT, as the servers do.
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(InetAddress.getByName(HOST), port));
     } catch (IOException e) {

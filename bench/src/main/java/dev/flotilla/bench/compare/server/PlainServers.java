@@ -24,7 +24,7 @@ public abstract sealed class PlainServers implements Starter {
    *
    * @param number from 0
    * @param directory for its data
-   * @param addresses of all
+   * @param addresses of all servers
    */
   abstract List<String> command(Site site, int number, String directory, List<String> addresses)
       throws IOException;

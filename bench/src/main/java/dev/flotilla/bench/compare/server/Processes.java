@@ -16,9 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The processes of one trial. Closing ends all of them and what they started: asked first, killed
- * when they take too long. Safe for several threads, since an interrupted run is closed by the
- * thread of the shutdown.
+ * The processes of one trial. Closing terminates them and their descendants, forcibly after a grace
+ * period. Thread-safe, because the shutdown hook closes an interrupted run.
  */
 public final class Processes implements AutoCloseable {
 
@@ -44,7 +43,7 @@ public final class Processes implements AutoCloseable {
     return directory;
   }
 
-  /** Starts a server; what it prints goes to a log file by its name. */
+  /** Starts a server and redirects its output to {@code NAME.log}. */
   public Process start(String name, List<String> command, Map<String, String> more)
       throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
@@ -52,7 +51,9 @@ public final class Processes implements AutoCloseable {
     return begin(builder.redirectOutput(Redirect.appendTo(log(name).toFile())));
   }
 
-  /** Starts a process whose standard output is read by the caller; the rest goes to its log. */
+  /**
+   * Starts a process whose standard output is read by the caller; standard error goes to its log.
+   */
   public Process startToRead(String name, List<String> command) throws IOException {
     return begin(new ProcessBuilder(command).redirectError(Redirect.appendTo(log(name).toFile())));
   }
@@ -69,12 +70,11 @@ public final class Processes implements AutoCloseable {
     return process;
   }
 
-  /** Where the process of this name prints to. */
   Path log(String name) {
     return directory.resolve(name + ".log");
   }
 
-  /** The ends of all logs, to show why something did not start. */
+  /** The last lines of all logs, to diagnose a failed start. */
   public String tails() throws IOException {
     StringBuilder text = new StringBuilder();
     try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "*.log")) {
@@ -94,11 +94,11 @@ public final class Processes implements AutoCloseable {
     closed = true;
     List<ProcessHandle> all = new ArrayList<>();
     for (Process process : started) {
-      // Listed before they are orphans, which nobody finds any more.
+      // Collected first: descendants cannot be found after their parent exits.
       process.descendants().forEach(all::add);
       all.add(process.toHandle());
     }
-    // A supervisor ends its own children, in an order it knows; what it left is not asked.
+    // Only direct children get SIGTERM, so that a supervisor can stop its own children in order.
     started.forEach(Process::destroy);
     awaitExit(started.stream().map(Process::toHandle));
     all.forEach(ProcessHandle::destroyForcibly);
@@ -106,7 +106,7 @@ public final class Processes implements AutoCloseable {
     started.clear();
   }
 
-  /** A process that takes longer is killed next, or hangs in the kernel. */
+  /** Waits at most for the grace period. */
   private static void awaitExit(Stream<ProcessHandle> processes) {
     CompletableFuture.allOf(
             processes.map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
@@ -114,7 +114,6 @@ public final class Processes implements AutoCloseable {
         .join();
   }
 
-  /** Deletes a directory and all in it. */
   public static void deleteTree(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

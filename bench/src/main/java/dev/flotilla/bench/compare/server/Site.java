@@ -11,18 +11,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Where things are on this machine, and what every JVM is started with.
+ * Paths, ports and JVM options for a comparison on this machine.
  *
  * @param root of Flotilla's sources
  * @param javaHome of the JDK that runs every JVM
  * @param serverHeap of each server's JVM, as in {@code -Xmx}
  * @param clientHeap of the client's JVM
- * @param basePort around which the ports lie: other systems and Flotilla's HTTP from 100 above it
- *     on, the gRPC of Flotilla's nodes 779 below
+ * @param basePort other systems and Flotilla's HTTP use ports from {@code basePort + 100};
+ *     Flotilla's gRPC ports start at {@code basePort - 779}
  */
 public record Site(Path root, Path javaHome, String serverHeap, String clientHeap, int basePort) {
 
-  /** What Netty, protobuf and RocksDB ask for on this Java, in one version or another. */
+  /** JVM options required by the various versions of Netty, protobuf and RocksDB. */
   private static final List<String> ACCESS =
       List.of(
           "--enable-native-access=ALL-UNNAMED",
@@ -31,13 +31,13 @@ public record Site(Path root, Path javaHome, String serverHeap, String clientHea
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
           "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
 
-  // What the client needs beside its own jars, by the beginnings of their names.
+  // Name prefixes of the load generator's jars, which every client needs.
   private static final List<String> CLIENT_JARS =
       List.of("flotilla-bench-", "HdrHistogram-", "jackson-", "picocli-", "jspecify-");
 
   /**
-   * A JVM of another system's server, with Java's default collector: of the serial, the parallel
-   * and this one it gave RheaKV and Ratis the most operations.
+   * The JVM command for another system's server. Uses G1, which gave RheaKV and Ratis more
+   * throughput than the serial and parallel collectors.
    */
   public List<String> serverJvm(String classPath) {
     List<String> words = new ArrayList<>(jvm(serverHeap, "-XX:+UseG1GC", classPath));
@@ -45,14 +45,12 @@ public record Site(Path root, Path javaHome, String serverHeap, String clientHea
     return words;
   }
 
-  /** What Flotilla's start script sets for its nodes, every other server in Java gets too. */
+  /** Gives other servers the same environment that Flotilla's start script sets. */
   public Map<String, String> serverEnvironment() {
     return Map.of("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
   }
 
-  /**
-   * The JVM of every client. It shares the cores with the servers, so it collects with one thread.
-   */
+  /** The JVM command for clients. Uses the serial collector, as the servers share the cores. */
   public List<String> clientJvm(String classPath) {
     return jvm(clientHeap, "-XX:+UseSerialGC", classPath);
   }
@@ -72,8 +70,8 @@ public record Site(Path root, Path javaHome, String serverHeap, String clientHea
   }
 
   /**
-   * The class path of a system that is built apart, with the load generator and without anything
-   * else of Flotilla, whose libraries are of other versions.
+   * The class path of a separately built system plus the load generator. Excludes Flotilla's other
+   * libraries, whose versions would conflict.
    */
   public String classPathOf(String name) throws IOException {
     Path target = targetOf(name);
@@ -95,7 +93,7 @@ public record Site(Path root, Path javaHome, String serverHeap, String clientHea
    * @throws IOException when it is not built
    */
   public String versionOf(String name, String artifact) throws IOException {
-    // A digit, since another artifact's name may begin with the whole of this one's.
+    // Requires a digit, because this name may be a prefix of another artifact's name.
     Pattern jar = Pattern.compile(Pattern.quote(artifact) + "-([0-9].*)\\.jar");
     Path jars = targetOf(name).resolve("lib");
     if (Files.isDirectory(jars)) {

@@ -6,9 +6,9 @@ import java.util.List;
 /** Starts the servers of one system. */
 public interface Starter {
   /**
-   * As the system itself says it.
+   * The version that the system reports.
    *
-   * @throws IOException when it cannot be measured on this machine: why, and what to do about it
+   * @throws IOException when the system is not installed; the message says how to install it
    */
   String version(Site site) throws IOException, InterruptedException;
 
@@ -18,7 +18,7 @@ public interface Starter {
   }
 
   /**
-   * Starts everything; need not wait until it answers.
+   * Starts all servers. May return before they are ready.
    *
    * @throws IOException when something cannot be started
    */
@@ -27,9 +27,9 @@ public interface Starter {
   /**
    * The servers of a system while it runs.
    *
-   * @param cluster what they call themselves together; empty when they have no name
+   * @param cluster the cluster id; empty if the system has none
    * @param addresses host:port of each, in the order in which the system's drivers expect them
-   * @param pids of every process that serves
+   * @param pids of all server processes
    */
   record Servers(String cluster, List<String> addresses, List<Long> pids) {}
 }

@@ -1,5 +1,5 @@
 /**
- * Starts and ends the servers of each system that is compared. Everything is a process of its own
+ * Starts and stops the servers of each system that is compared. Each server is a separate process
  * on the loopback address, with its data in a directory that is deleted afterwards.
  */
 @NullMarked

@@ -29,21 +29,21 @@ public final class EtcdServer implements AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 2 << 20;
 
   /**
-   * More than the gate admits of one caller, because clients put all their watches, renewals and
-   * waits for locks on one connection. A client that reaches this limit is told nothing: its next
-   * call, perhaps the one that unlocks, waits for ever.
+   * Above the gate's per-caller limit, because clients multiplex all watches, renewals and lock
+   * calls on one connection. At this limit a client gets no error: its next call, possibly an
+   * unlock, blocks forever.
    */
   private static final int MAX_CONNECTION_CALLS = 20_000;
 
-  /** A client ends all its watches at once when it closes. */
+  /** High, because a closing client resets all its watch streams at once. */
   private static final int MAX_RESETS = 20_000;
 
   private static final int RESET_WINDOW_SECONDS = 60;
 
-  /** For a connection to say which protocol it speaks. */
+  /** Timeout for a connection's first bytes, which identify the protocol. */
   private static final int FIRST_BYTES_SECONDS = 10;
 
-  /** Finds clients whose machine is gone. Clients that stop for some seconds are left alone. */
+  /** Detects dead client machines, but tolerates pauses of several seconds. */
   private static final int PING_SECONDS = 30;
 
   private final Server grpc;
@@ -59,7 +59,7 @@ public final class EtcdServer implements AutoCloseable {
   /**
    * Binds and serves.
    *
-   * @param options where to listen, and who may call by which name
+   * @param options the listen address, TLS and allowed host names
    * @param etcd answers the pages for probes and metrics
    * @throws IOException when the address cannot be bound
    */
@@ -76,7 +76,8 @@ public final class EtcdServer implements AutoCloseable {
     HttpConnections http =
         new HttpConnections(options, new Routes(routes, JsonErrors::of), gate, registry);
     Credentials credentials = options.credentials();
-    // gRPC's clients offer HTTP/2 only. Whoever offers both, as curl does, wants to send JSON.
+    // Prefers HTTP/1.1: gRPC clients offer only HTTP/2, and clients that offer both (curl) send
+    // JSON.
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1", "h2");
     NettyServerBuilder builder =
         network

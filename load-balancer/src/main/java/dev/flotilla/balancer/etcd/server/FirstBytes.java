@@ -23,9 +23,8 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides a connection's protocol by its first bytes. gRPC's server accepts the connection and asks
- * for a handler that negotiates, as it does for TLS. HTTP/2 stays with gRPC, all else becomes
- * HTTP/1.1.
+ * Detects a connection's protocol from its first bytes. Installed as gRPC's protocol negotiator.
+ * HTTP/2 connections stay with gRPC; all others go to the HTTP/1.1 server.
  */
 final class FirstBytes extends ByteToMessageDecoder {
   private static final ByteBuf PREFACE =
@@ -84,10 +83,10 @@ final class FirstBytes extends ByteToMessageDecoder {
     int count = Math.min(in.readableBytes(), PREFACE.readableBytes());
     ChannelPipeline pipeline = context.pipeline();
     if (!in.slice(in.readerIndex(), count).equals(PREFACE.slice(0, count))) {
-      grpc.notifyUnused(); // ends gRPC's timeout and count of the connection
-      pipeline.removeLast(); // gRPC's buffer for the time of the negotiation
+      grpc.notifyUnused(); // stops gRPC's timeout and tracking of the connection
+      pipeline.removeLast(); // gRPC's write buffer for the negotiation
       http.adopt(context.channel());
-      pipeline.remove(this); // hands on what has arrived
+      pipeline.remove(this); // forwards the buffered bytes
     } else if (TlsDetector.isPlainText(context.channel())) {
       context.close();
     } else if (count == PREFACE.readableBytes()) {

@@ -9,7 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/** Makes an HTTP response of a call's answers. Called from any thread, one at a time. */
+/** Converts a gRPC call's messages to an HTTP response. Calls must not be concurrent. */
 abstract sealed class JsonAnswers {
   final CompletableFuture<WebResponse> response = new CompletableFuture<>();
 
@@ -17,7 +17,7 @@ abstract sealed class JsonAnswers {
 
   abstract void end(Status status);
 
-  /** Whether the caller has taken most of what was sent. */
+  /** Whether the send buffer accepts more data. */
   boolean isReady() {
     return true;
   }
@@ -25,14 +25,14 @@ abstract sealed class JsonAnswers {
   /** Sets what to call when {@link #isReady} is true again. */
   void onReady(Runnable action) {}
 
-  /** The caller has hung up. Ends the response, so that its request is released. */
+  /** Called when the caller disconnects. Ends the response, so that its request is released. */
   void abandon() {
     response.complete(new WebResponse(408));
   }
 
-  /** The answer of a method without streams. */
+  /** The response of a unary method. */
   static final class One extends JsonAnswers {
-    /** Writing a larger one takes milliseconds, for which the event loop would stand still. */
+    /** Larger messages are encoded on another thread, to avoid blocking the event loop. */
     private static final int MAX_LOOP_BYTES = 256 << 10;
 
     @Override
@@ -56,7 +56,7 @@ abstract sealed class JsonAnswers {
     }
   }
 
-  /** A line for each message. The first decides the HTTP status. */
+  /** A streamed response with one line per message. The first result sets the HTTP status. */
   static final class Many extends JsonAnswers {
     private final ChunkedBody body = new ChunkedBody();
     private boolean begun;

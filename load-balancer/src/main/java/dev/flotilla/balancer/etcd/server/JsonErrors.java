@@ -42,7 +42,7 @@ final class JsonErrors {
     return WebResponse.json(httpStatus(status.getCode()), inStream(status));
   }
 
-  /** What the HTTP server itself refuses. */
+  /** Converts an error raised by the HTTP server. */
   static WebResponse of(HttpProblem problem) {
     return switch (problem.status()) {
       case 404, 405 -> WebResponse.text(problem.status(), problem.sentence() + "\n");

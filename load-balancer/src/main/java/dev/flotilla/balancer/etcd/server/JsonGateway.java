@@ -21,9 +21,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the gRPC services execute JSON requests. */
+/** Translates JSON requests into calls of the gRPC services. */
 final class JsonGateway {
-  /** Base64 makes four characters of three bytes; the rest is for names and small fields. */
+  /** Allows for base64 expansion (4/3), field names and small fields. */
   private static final int MAX_BODY_BYTES = EtcdServer.MAX_MESSAGE_BYTES / 3 * 4 + (64 << 10);
 
   private JsonGateway() {}
@@ -90,7 +90,7 @@ final class JsonGateway {
       List<Message> messages,
       WebRequest request) {
     MethodDescriptor<Message, Message> method = definition.getMethodDescriptor();
-    // Over HTTP a renewal of leases ends with its last answer.
+    // Over HTTP a keep-alive call is short-lived: it ends after its last response.
     boolean waits = Admission.waits(method) && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
     if (waits && !request.pass().becomeWaiting()) {
       return CompletableFuture.completedFuture(JsonErrors.response(Admission.REFUSED));

@@ -27,17 +27,17 @@ import tools.jackson.core.json.JsonFactory;
 /**
  * Protobuf messages as JSON, the way etcd's clients write and read them.
  *
- * <p>Protobuf's own JsonFormat does not fit: it reads one message and not several after another,
- * takes unknown names of enums once it ignores unknown fields, and first makes a tree that can be
- * fifty times as large as the text.
+ * <p>Protobuf's own JsonFormat does not fit: it cannot read concatenated messages, accepts unknown
+ * enum names when it ignores unknown fields, and builds a tree that can be fifty times as large as
+ * the text.
  */
 final class JsonMessages {
-  /** Protobuf itself reads 100 levels, and a transaction inside another takes two of those. */
+  /** Protobuf allows 100 nesting levels; each nested transaction uses two. */
   private static final int MAX_DEPTH = 120;
 
   /**
-   * Enough for 10,000 watches or operations. A few bytes of text can be an object of a hundred
-   * bytes.
+   * Enough for 10,000 watches or operations. Limits memory: a token of a few bytes can become a
+   * 100-byte object.
    */
   private static final int MAX_TOKENS = 100_000;
 
@@ -66,8 +66,8 @@ final class JsonMessages {
   /**
    * Reads all messages of a text; none when it is blank.
    *
-   * @param most reads no further than this many
-   * @throws MalformedException when the text up to there is something else
+   * @param most maximum number of messages to read
+   * @throws MalformedException when one of these messages is invalid
    */
   static <M extends Message> List<M> read(byte[] text, M prototype, int most) {
     List<M> messages = new ArrayList<>();
@@ -77,7 +77,7 @@ final class JsonMessages {
         if (in.currentToken() != JsonToken.VALUE_NULL) {
           readObject(in, message);
         }
-        @SuppressWarnings("unchecked") // a builder builds what it was made from
+        @SuppressWarnings("unchecked") // the builder has the prototype's type
         M built = (M) message.build();
         messages.add(built);
       }
@@ -168,7 +168,7 @@ final class JsonMessages {
     return in.getString();
   }
 
-  /** Half a character would become a question mark, and the name of somebody else. */
+  /** Rejects unpaired surrogates: they encode as "?" and could match another user's name. */
   private static String text(JsonParser in, FieldDescriptor field) {
     String text = string(in, field);
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
@@ -198,7 +198,7 @@ final class JsonMessages {
 
   // ---- writing ----
 
-  /** One line without blanks and without a line break. */
+  /** Encodes compact JSON without a line break. */
   static byte[] write(Message message) {
     ByteArrayOutputStream text = new ByteArrayOutputStream(256 + 2 * message.getSerializedSize());
     try (JsonGenerator out = JSON.createGenerator(ObjectWriteContext.empty(), text)) {

@@ -13,11 +13,11 @@ import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.Map;
 
-/** Which method a path of the JSON gateway calls. */
+/** Maps the JSON gateway's paths to gRPC methods. */
 final class JsonPaths {
   static final String PREFIX = "/v3/";
 
-  /** By what follows the prefix. */
+  /** Keyed by the path without {@link #PREFIX}. */
   static final Map<String, MethodDescriptor<?, ?>> METHODS =
       Map.ofEntries(
           entry("kv/range", KVGrpc.getRangeMethod()),

@@ -15,10 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A gRPC call inside this process: a service executes it as if it had come over the network. All
- * requests are there from the beginning.
- */
+/** An in-process call of a gRPC service. All request messages are known in advance. */
 final class LocalCall extends ServerCall<Message, Message> {
   private static final Logger log = LoggerFactory.getLogger(LocalCall.class);
 
@@ -27,10 +24,10 @@ final class LocalCall extends ServerCall<Message, Message> {
   private final JsonAnswers answers;
   private final Context.CancellableContext context;
 
-  /** The service is told one thing at a time. */
+  /** Serialises the callbacks to the service. */
   private final SynchronizationContext events = new SynchronizationContext(this::failed);
 
-  // Used within events.
+  // Accessed only by tasks on the synchronization context.
   private @Nullable Listener<Message> service;
   private int wanted;
   private boolean halfClosed;
@@ -61,7 +58,7 @@ final class LocalCall extends ServerCall<Message, Message> {
     });
   }
 
-  /** The caller has hung up. */
+  /** Called when the caller disconnects. */
   void cancel() {
     events.execute(() -> {
       Listener<Message> listener = service;

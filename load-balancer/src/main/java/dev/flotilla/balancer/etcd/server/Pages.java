@@ -10,7 +10,7 @@ import dev.flotilla.proto.etcd.v3.StatusResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** etcd's pages for probes, clients that ask for a version, and Prometheus. */
+/** etcd's HTTP endpoints for health, version and metrics. */
 final class Pages {
 
   private Pages() {}
@@ -30,7 +30,7 @@ final class Pages {
     return WebResponse.text(healthy ? 200 : 503, "{\"health\":\"" + healthy + "\"}");
   }
 
-  /** Clients make numbers of the parts between the dots. */
+  /** Clients parse the version's parts as numbers. */
   private static CompletableFuture<WebResponse> version() {
     String version = EtcdServices.VERSION;
     return CompletableFuture.completedFuture(
@@ -41,7 +41,7 @@ final class Pages {
                 .put("etcdcluster", version.substring(0, version.lastIndexOf('.')) + ".0")));
   }
 
-  /** The figures that dashboards for etcd show. All others are on the balancer's own page. */
+  /** The metrics that etcd dashboards need. The others are on the balancer's HTTP port. */
   private static CompletableFuture<WebResponse> metrics(EtcdServices etcd) {
     return etcd.status()
         .exceptionally(_ -> StatusResponse.getDefaultInstance())

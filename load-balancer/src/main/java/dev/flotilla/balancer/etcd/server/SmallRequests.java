@@ -11,8 +11,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Limits the requests of methods that need no log-in, before they are parsed. Two megabytes can
- * hold a million fields, and each becomes an object.
+ * Limits the request size of unauthenticated methods before parsing. Two megabytes can hold a
+ * million fields, and each becomes an object.
  */
 record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
     implements MethodDescriptor.Marshaller<Q> {

@@ -10,8 +10,8 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * A map in memory: the least a state machine can cost. A command is the key's length in one byte,
- * the key and the value; a query is the key, and its answer the value.
+ * A minimal state machine: an in-memory map. A command is the key's length in one byte, the key and
+ * the value; a query is the key, and its answer the value.
  */
 final class MapStateMachine extends BaseStateMachine {
 
@@ -47,7 +47,7 @@ final class MapStateMachine extends BaseStateMachine {
         value == null ? Message.EMPTY : Message.valueOf(value));
   }
 
-  /** A part alone, so that the map does not hold on to the buffers entries came in. */
+  /** Copies a slice, so that the map does not retain the log entry's buffer. */
   private static ByteString copy(ByteString bytes, int from, int to) {
     return ByteString.copyFrom(bytes.substring(from, to).toByteArray());
   }

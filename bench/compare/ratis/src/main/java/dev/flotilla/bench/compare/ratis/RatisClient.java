@@ -19,7 +19,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.util.TimeDuration;
 
-/** Asynchronous calls of one or many clients of Ratis; a connection always uses the same one. */
+/** Sends operations through one or more Ratis clients. Each connection has a fixed client. */
 final class RatisClient implements CallbackDriver.Client {
 
   private static final int MAX_RETRIES = 100;
@@ -28,19 +28,18 @@ final class RatisClient implements CallbackDriver.Client {
   private final List<RaftClient> clients = new ArrayList<>();
 
   /**
-   * @param outstanding how many operations each client may have under way
+   * @param outstanding how many operations each client may have in flight
    */
   RatisClient(RaftGroup group, int clients, int outstanding) {
     RaftProperties properties = new RaftProperties();
-    // Its default of 100 would hold back what is to be measured with 256.
+    // The default of 100 would throttle runs with 256 operations in flight.
     RaftClientConfigKeys.Async.setOutstandingRequestsMax(properties, Math.max(100, outstanding));
     for (int i = 0; i < clients; i++) {
       this.clients.add(
           RaftClient.newBuilder()
               .setProperties(properties)
               .setRaftGroup(group)
-              // The default asks again at once and for ever, which keeps a core from a cluster that
-              // elects.
+              // The default retries forever without a pause, using a whole core during elections.
               .setRetryPolicy(
                   RetryPolicies.retryUpToMaximumCountWithFixedSleep(MAX_RETRIES, RETRY_PAUSE))
               .build());

@@ -9,7 +9,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
-/** The one group, which servers and clients must name alike. */
+/** The Raft group definition shared by servers and clients. */
 final class RatisGroup {
 
   private static final UUID ID = new UUID(0x0f10_711a_0000_4000L, 0x8000_0000_0000_0001L);

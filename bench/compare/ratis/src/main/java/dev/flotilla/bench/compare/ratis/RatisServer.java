@@ -37,16 +37,14 @@ public final class RatisServer {
     RaftProperties properties = new RaftProperties();
     RaftServerConfigKeys.setStorageDir(properties, List.of(directory));
     GrpcConfigKeys.Server.setPort(properties, self.getPort());
-    // As shipped: the segmented log is flushed before an entry counts. What would flush it later or
-    // not at all (unsafe-flush, async-flush) stays off.
-    // Reads through the read index; without this the leader answers from what it has.
+    // By default the log is synced before an entry is acknowledged; unsafe-flush and async-flush
+    // stay off. Reads use ReadIndex; by default the leader would read its local state.
     RaftServerConfigKeys.Read.setOption(properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
-    // The default of 150 to 300 ms is for machines with a core for each server; here it would elect
-    // under load. A second is what etcd and RheaKV wait.
+    // The default of 150 to 300 ms causes elections when loaded servers share cores. etcd and
+    // RheaKV also use one second.
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.valueOf(1, TimeUnit.SECONDS));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.valueOf(2, TimeUnit.SECONDS));
-    // Larger files than the default 32 MB, to change them less often; their cached entries must fit
-    // the heap.
+    // Segments larger than the default 32 MB roll over less often. Their cache must fit the heap.
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("64MB"));
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("128MB"));
     return properties;

@@ -1,2 +1,2 @@
-/** Apache Ratis with a map as its state machine, as a comparison measures it. */
+/** Benchmark server and client for Apache Ratis, with a map as the state machine. */
 package dev.flotilla.bench.compare.ratis;

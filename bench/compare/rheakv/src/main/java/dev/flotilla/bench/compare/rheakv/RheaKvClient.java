@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Asynchronous calls of one or many clients of RheaKV; a connection always uses the same one. */
+/** Sends operations through one or more RheaKV clients. Each connection has a fixed client. */
 final class RheaKvClient implements CallbackDriver.Client {
 
   private final List<DefaultRheaKVStore> clients = new ArrayList<>();
@@ -21,10 +21,10 @@ final class RheaKvClient implements CallbackDriver.Client {
     for (int i = 0; i < clients; i++) {
       RheaKVStoreOptions options = RheaKvCluster.options(servers);
       options.getBatchingOptions().setAllowBatching(batching);
-      // Only stores beside their data use this pool.
+      // Only servers use this pool.
       options.setUseParallelKVExecutor(false);
       if (clients > 1) {
-        // Each client has its own threads for answers, and one of many needs no more than one.
+        // Each client has its own callback pool. With many clients, one thread each is enough.
         options.getRpcOptions().setCallbackExecutorCorePoolSize(1);
         options.getRpcOptions().setCallbackExecutorMaximumPoolSize(1);
       }

@@ -6,8 +6,7 @@ import com.alipay.sofa.jraft.rhea.options.RheaKVStoreOptions;
 import com.alipay.sofa.jraft.rhea.util.Lists;
 
 /**
- * What servers and clients must say alike: one region of three replicas, without a placement
- * driver.
+ * Options shared by servers and clients: one region of three replicas, without a placement driver.
  */
 final class RheaKvCluster {
 
@@ -17,7 +16,7 @@ final class RheaKvCluster {
   private RheaKvCluster() {}
 
   /**
-   * @param servers all of them, with commas between
+   * @param servers comma-separated addresses of all servers
    */
   static RheaKVStoreOptions options(String servers) {
     RegionRouteTableOptions region = new RegionRouteTableOptions();

@@ -44,13 +44,12 @@ public final class RheaKvServer {
 
   private static RaftOptions raft() {
     RaftOptions raft = new RaftOptions();
-    // The log (in RocksDB) is synced before an entry counts, and so are term and vote, which are
-    // not by default.
+    // Syncs the log before acknowledging. Also syncs term and vote, which is off by default.
     raft.setSync(true);
     raft.setSyncMeta(true);
-    // Reads by a round of heartbeats; the alternative would trust clocks.
+    // ReadIndex with a heartbeat round; lease reads would depend on clocks.
     raft.setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);
-    // Statistics of its RocksDB cost something and are not looked at.
+    // RocksDB statistics cost time and are not needed.
     raft.setOpenStatistics(false);
     return raft;
   }
@@ -58,8 +57,8 @@ public final class RheaKvServer {
   private static RocksDBOptions rocksDb(Path directory) {
     RocksDBOptions options = new RocksDBOptions();
     options.setDbPath(directory.resolve("db").toString());
-    // The store's own log stays off, as shipped: RheaKV deletes the store at every start and builds
-    // it anew from the snapshot and the Raft log, so syncing it would protect nothing.
+    // The store's WAL stays off, as by default: RheaKV deletes the store at every start and
+    // rebuilds it from the snapshot and the Raft log, so syncing it would protect nothing.
     options.setSync(false);
     options.setDisableWAL(true);
     options.setOpenStatisticsCollector(false);

@@ -1,2 +1,2 @@
-/** RheaKV, the key-value store of SOFAJRaft, as a comparison measures it. */
+/** Benchmark server and client for RheaKV, the key-value store of SOFAJRaft. */
 package dev.flotilla.bench.compare.rheakv;
