@@ -38,11 +38,11 @@ final class DriverOptions {
         "form: POST /request on the balancer.",
         "rest: /v1/kv on the balancer.",
         "stream: the native gRPC stream to the groups' leaders.",
-        "etcd, etcd_json: etcd's API, here or of an etcd, by gRPC or JSON."
+        "etcd, etcd_json: etcd's API over gRPC or JSON, on Flotilla or etcd."
       })
   ProtocolName protocol = ProtocolName.FORM;
 
-  @Option(names = "--url", description = "The balancer, or where etcd's API is.")
+  @Option(names = "--url", description = "URL of the balancer or the etcd endpoint.")
   private BalancerAddress balancer = BalancerAddress.DEFAULT;
 
   @Option(names = "--data-dir", description = "stream: the cluster's data directory.")

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "etcd",
     description = {
-      "Measures watches and leases of etcd's API, of Flotilla or of an etcd.",
+      "Measures watches and leases through etcd's API, on Flotilla or etcd.",
       "",
       "fan-out    one change after the other; latency until the last watcher has it",
       "renewals   keep-alives of many leases, 64 in flight",
@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 final class EtcdCommand implements Callable<Integer> {
   private static final int MAX = 100_000;
 
-  @Option(names = "--url", description = "Where etcd's API is.")
+  @Option(names = "--url", description = "URL of the etcd endpoint.")
   private BalancerAddress server = new BalancerAddress("127.0.0.1", 2379);
 
   @Option(names = "--watchers", description = "Watchers of one prefix.")
@@ -47,10 +47,10 @@ final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--connections", description = "Shared by the watchers and leases.")
   private int connections = 10;
 
-  @Option(names = "--warmup", description = "How many seconds each runs before it is measured.")
+  @Option(names = "--warmup", description = "Warm-up seconds per benchmark.")
   private int warmup = 10;
 
-  @Option(names = "--seconds", description = "How long each is measured.")
+  @Option(names = "--seconds", description = "Measured seconds per benchmark.")
   private int seconds = 10;
 
   @Spec private CommandSpec spec = CommandSpec.create();

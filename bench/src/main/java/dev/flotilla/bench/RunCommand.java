@@ -40,7 +40,7 @@ import tools.jackson.databind.json.JsonMapper;
       "  set  writes only                         uniform",
       "  get  reads only                          uniform",
       "",
-      "Without --rate each client asks again as soon as it has its answer. With --rate operations",
+      "Without --rate each client sends a request as soon as the last one ends. With --rate operations",
       "are due at fixed times, and latency counts from the due time, so stalls show in the tail.",
       "",
       "Every answer is checked. cpu us: processor time of this process for each operation.",
@@ -88,25 +88,25 @@ final class RunCommand implements Callable<Integer> {
   @Option(
       names = "--clients",
       split = ",",
-      description = "How many ask at the same time; several numbers are tried in turn.")
+      description = "Concurrent clients. Each number in a list gets its own row.")
   private List<Integer> clients = List.of(64);
 
-  @Option(names = "--rate", description = "Open loop: so many operations are due in a second.")
+  @Option(names = "--rate", description = "Open loop: operations per second.")
   private @Nullable Double rate;
 
   @Option(
       names = "--utilization",
-      description = "Follows each row with an open loop at this part of its rate, as in 0.5.")
+      description = "Follows each row with an open loop at this fraction of its rate, e.g. 0.5.")
   private @Nullable Double utilization;
 
-  @Option(names = "--arrivals", description = "Open loop: fixed distances or poisson.")
+  @Option(names = "--arrivals", description = "Open loop: fixed intervals or poisson.")
   private Arrivals arrivals = Arrivals.FIXED;
 
   @Option(
       names = "--backlog",
       description =
-          "Open loop: so many operations may wait for a free client. What falls due beyond is not"
-              + " started, counted and reported.")
+          "Open loop: maximum operations waiting for a free client. Further ones are"
+              + " dropped and counted.")
   private int backlog = 10_000;
 
   @Option(names = "--threads", description = "Threads that drive the clients.")
@@ -115,34 +115,34 @@ final class RunCommand implements Callable<Integer> {
   @Option(names = "--value-bytes", description = "Length of the values.")
   private int valueBytes = 128;
 
-  @Option(names = "--keys", description = "How many keys there are at first.")
+  @Option(names = "--keys", description = "Initial number of keys.")
   private int keys = 100_000;
 
-  @Option(names = "--prefix", description = "What every key begins with.")
+  @Option(names = "--prefix", description = "Key prefix.")
   private String prefix = "bench-";
 
   @Option(
       names = "--distribution",
       description =
-          "How often each key is asked for: uniform, zipfian (scrambled, 0.99) or latest. Default:"
+          "Key distribution: uniform, zipfian (scrambled, 0.99) or latest. Default:"
               + " the workload's own.")
   private @Nullable Distribution distribution;
 
   @Option(names = "--seconds", description = "How long to measure each row.")
   private double seconds = 30;
 
-  @Option(names = "--warmup", description = "How many seconds each row runs before that.")
+  @Option(names = "--warmup", description = "Warm-up seconds per row.")
   private double warmup = 20;
 
   @Option(
       names = "--load",
       negatable = true,
       description =
-          "Write every key first, once for all rows. Default: if a workload asks for keys that must"
-              + " be there.")
+          "Write every key first, once for all rows. Default: if a workload reads"
+              + " keys.")
   private @Nullable Boolean load;
 
-  @Option(names = "--seed", description = "Of the choice of operations, keys, values and times.")
+  @Option(names = "--seed", description = "Random seed for operations, keys, values and times.")
   private long seed = 1;
 
   @Option(
@@ -210,18 +210,18 @@ final class RunCommand implements Callable<Integer> {
   private RunReport.Row row(
       LoadRun run, DriverOptions.Opened opened, Dataset data, Mix mix, int count, Pace pace)
       throws IOException, InterruptedException {
-    Distribution drawn = distribution == null ? mix.distribution() : distribution;
+    Distribution keyDistribution = distribution == null ? mix.distribution() : distribution;
     LoadPlan plan =
         new LoadPlan(
             opened.drivers(),
             count,
             Math.min(threads, count),
-            OperationSource.mixed(mix, drawn, data, seed),
+            OperationSource.mixed(mix, keyDistribution, data, seed),
             pace,
             seed,
             (long) (warmup * 1e9),
             (long) (seconds * 1e9));
-    return RunReport.Row.of(mix.label(), lowerCase(drawn), count, run.run(plan));
+    return RunReport.Row.of(mix.label(), lowerCase(keyDistribution), count, run.run(plan));
   }
 
   private RunReport report(Pace pace, String target, List<RunReport.Row> rows) {
@@ -268,10 +268,10 @@ final class RunCommand implements Callable<Integer> {
     return new Pace(perSecond, arrivals == Arrivals.POISSON, backlog);
   }
 
-  private void require(String what, double value, double least, double most) {
-    if (!(value >= least && value <= most)) {
+  private void require(String what, double value, double min, double max) {
+    if (!(value >= min && value <= max)) {
       throw new ParameterException(
-          spec.commandLine(), String.format(Locale.ROOT, "%s: from %s to %.0f", what, least, most));
+          spec.commandLine(), String.format(Locale.ROOT, "%s: from %s to %.0f", what, min, max));
     }
   }
 }

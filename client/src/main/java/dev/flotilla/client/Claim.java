@@ -79,7 +79,7 @@ final class Claim implements AutoCloseable {
         claim.close();
         return Optional.empty();
       } catch (FlotillaException e) {
-        if (!left(startNanos, timeout).isPositive() || !calls.mayRetry(e)) {
+        if (!remaining(startNanos, timeout).isPositive() || !calls.mayRetry(e)) {
           claim.close();
           throw e;
         }
@@ -90,7 +90,7 @@ final class Claim implements AutoCloseable {
     }
   }
 
-  private static Duration left(long startNanos, Duration timeout) {
+  private static Duration remaining(long startNanos, Duration timeout) {
     return timeout.minusNanos(System.nanoTime() - startNanos);
   }
 
@@ -113,26 +113,26 @@ final class Claim implements AutoCloseable {
       if (ahead.isEmpty() || ahead.getLast().getCreateRevision() != createRevision) {
         close();
       }
-      checkPlace();
+      requireHeld();
       if (ahead.size() == 1) {
         return true;
       }
-      Watch before =
+      Watch predecessor =
           new Watch(calls, ahead.get(ahead.size() - 2).getKey(), ByteString.EMPTY, revision + 1);
       Duration left;
       do {
-        left = left(startNanos, timeout);
+        left = remaining(startNanos, timeout);
         if (!left.isPositive()) {
           return false;
         }
-        checkPlace();
-      } while (!mayHaveChanged(before, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
+        requireHeld();
+      } while (!mayHaveChanged(predecessor, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
     }
   }
 
-  private static boolean mayHaveChanged(Watch before, Duration time) {
+  private static boolean mayHaveChanged(Watch predecessor, Duration time) {
     try {
-      return !before.next(time).isEmpty();
+      return !predecessor.next(time).isEmpty();
     } catch (NotAppliedException e) {
       if (e.reason() == Outcome.Reason.INVALID) {
         return true; // the history has just been compacted
@@ -147,7 +147,7 @@ final class Claim implements AutoCloseable {
         calls, name, claims(name).setMaxCreateRevision(createRevision).setKeysOnly(true).build());
   }
 
-  private void checkPlace() {
+  private void requireHeld() {
     if (!isHeld()) {
       throw new NotAppliedException(
           Outcome.Reason.UNAVAILABLE, "the lease ended while waiting, and the place is lost");

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FlotillaClient implements AutoCloseable {
   /** Limit of concurrent requests of one {@link #executeAll}. */
-  private static final int MAX_UNDER_WAY = 1_000;
+  private static final int MAX_IN_FLIGHT = 1_000;
 
   private final ClientRuntime cluster;
   private final CallOptions options;
@@ -327,7 +327,7 @@ public final class FlotillaClient implements AutoCloseable {
    */
   public <T> Optional<T> execute(Conditional<T> request) {
     Outcome<T> outcome = cluster.await(request, submit(request), options);
-    return outcome instanceof Outcome.NotApplied<T> not && not.reason() == Outcome.Reason.CONDITION
+    return outcome instanceof Outcome.NotApplied<T> notApplied && notApplied.reason() == Outcome.Reason.CONDITION
         ? Optional.empty()
         : Optional.of(outcome.orElseThrow());
   }
@@ -347,7 +347,7 @@ public final class FlotillaClient implements AutoCloseable {
     List<CompletableFuture<Outcome<T>>> submitted = new ArrayList<>(requests.size());
     List<Outcome<T>> outcomes = new ArrayList<>(requests.size());
     for (int i = 0; i < requests.size(); i++) {
-      if (i >= MAX_UNDER_WAY) {
+      if (i >= MAX_IN_FLIGHT) {
         awaitNext(requests, submitted, outcomes);
       }
       submitted.add(submit(requests.get(i), numbered(i)));

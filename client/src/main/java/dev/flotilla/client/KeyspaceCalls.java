@@ -175,7 +175,7 @@ final class KeyspaceCalls {
 
   private static FlotillaException unanswered(MvccAnswer answer) {
     if (!(answer instanceof KvAnswer.Failed failed)) {
-      throw new IllegalStateException("an answer to something else: " + answer);
+      throw new IllegalStateException("unexpected answer type: " + answer);
     }
     return failed.outcome().isUnknown()
         ? new UnknownOutcomeException(failed.message())

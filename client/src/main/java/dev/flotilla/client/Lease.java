@@ -48,10 +48,10 @@ public final class Lease implements AutoCloseable {
   private void renewed(long sentNanos) {
     endNanos = sentNanos + ttlNanos;
     calls.after(ttlNanos / 3, this::renew);
-    calls.after(endNanos - System.nanoTime(), this::endWhenOver);
+    calls.after(endNanos - System.nanoTime(), this::endIfExpired);
   }
 
-  private void endWhenOver() {
+  private void endIfExpired() {
     if (System.nanoTime() - endNanos >= 0) {
       ended.complete(null);
     }

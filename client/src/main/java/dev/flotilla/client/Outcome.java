@@ -66,7 +66,7 @@ public sealed interface Outcome<T> {
   default T orElseThrow() {
     return switch (this) {
       case Applied<T> applied -> applied.value();
-      case NotApplied<T> not -> throw new NotAppliedException(not.reason(), not.message());
+      case NotApplied<T> notApplied -> throw new NotAppliedException(notApplied.reason(), notApplied.message());
       case Unknown<T> unknown -> throw new UnknownOutcomeException(unknown.message());
     };
   }
@@ -81,7 +81,7 @@ public sealed interface Outcome<T> {
   default <R> Outcome<R> map(Function<? super T, ? extends R> change) {
     return switch (this) {
       case Applied<T> applied -> new Applied<>(change.apply(applied.value()));
-      case NotApplied<T> not -> new NotApplied<>(not.reason(), not.message());
+      case NotApplied<T> notApplied -> new NotApplied<>(notApplied.reason(), notApplied.message());
       case Unknown<T> unknown -> new Unknown<>(unknown.message());
     };
   }

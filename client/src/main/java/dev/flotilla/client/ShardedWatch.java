@@ -35,7 +35,7 @@ public final class ShardedWatch implements AutoCloseable {
   /** Limits how long a poll continues after the last call of {@link #next}. */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final class Part {
+  private static final class GroupWatch {
     final Watch watch;
 
     /** The position after the last returned change. */
@@ -44,12 +44,12 @@ public final class ShardedWatch implements AutoCloseable {
     /** The pending poll for the group's next changes; null = none. */
     @Nullable CompletableFuture<List<Change>> poll;
 
-    Part(Watch watch) {
+    GroupWatch(Watch watch) {
       this.watch = watch;
       this.next = watch.revision();
     }
 
-    CompletableFuture<List<Change>> ask(Executor polls) {
+    CompletableFuture<List<Change>> ensurePolling(Executor polls) {
       if (poll == null) {
         poll = CompletableFuture.supplyAsync(() -> watch.next(POLL_TIMEOUT), polls);
       }
@@ -57,7 +57,7 @@ public final class ShardedWatch implements AutoCloseable {
     }
   }
 
-  private final Map<Integer, Part> parts = new TreeMap<>();
+  private final Map<Integer, GroupWatch> parts = new TreeMap<>();
   private final ExecutorService polls = Executors.newVirtualThreadPerTaskExecutor();
 
   /**
@@ -70,7 +70,7 @@ public final class ShardedWatch implements AutoCloseable {
       Long next = from.get(group);
       parts.put(
           group,
-          new Part(
+          new GroupWatch(
               Watch.ofShard(
                   calls,
                   KeyInterval.firstOf(bytes),
@@ -111,11 +111,11 @@ public final class ShardedWatch implements AutoCloseable {
     }
     long startNanos = System.nanoTime();
     while (true) {
-      CompletableFuture<?>[] asked =
-          parts.values().stream().map(part -> part.ask(polls)).toArray(CompletableFuture[]::new);
+      CompletableFuture<?>[] pending =
+          parts.values().stream().map(part -> part.ensurePolling(polls)).toArray(CompletableFuture[]::new);
       long leftNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
       try {
-        CompletableFuture.anyOf(asked).get(Math.max(0, leftNanos), TimeUnit.NANOSECONDS);
+        CompletableFuture.anyOf(pending).get(Math.max(0, leftNanos), TimeUnit.NANOSECONDS);
       } catch (TimeoutException e) {
         return List.of();
       } catch (InterruptedException e) {
@@ -125,7 +125,7 @@ public final class ShardedWatch implements AutoCloseable {
         // Rethrown below by take().
       }
       List<Change> changes = new ArrayList<>();
-      for (Part part : parts.values()) {
+      for (GroupWatch part : parts.values()) {
         if (part.poll != null
             && part.poll.isDone()
             && (changes.isEmpty() || !part.poll.isCompletedExceptionally())) {
@@ -152,7 +152,7 @@ public final class ShardedWatch implements AutoCloseable {
     polls.shutdownNow();
   }
 
-  private static List<Change> take(Part part, CompletableFuture<List<Change>> poll) {
+  private static List<Change> take(GroupWatch part, CompletableFuture<List<Change>> poll) {
     part.poll = null;
     if (poll.isCompletedExceptionally()) {
       throw poll.exceptionNow() instanceof FlotillaException failure

@@ -54,7 +54,7 @@ public final class BalancerServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerServer.class);
 
   /** Shorter than the three seconds after which the dashboard marks its data as stale. */
-  private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   private final WebServer web;
   private final Deque<Runnable> closers;
@@ -213,7 +213,7 @@ public final class BalancerServer implements AutoCloseable {
   }
 
   private static ClusterMonitor monitor(GrpcClusterAdmin admin) {
-    return new ClusterMonitor(admin, System::currentTimeMillis, LOOK_TIMEOUT, false);
+    return new ClusterMonitor(admin, System::currentTimeMillis, STATUS_TIMEOUT, false);
   }
 
   private static void registerGauges(

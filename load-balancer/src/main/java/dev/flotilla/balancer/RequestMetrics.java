@@ -163,13 +163,13 @@ public final class RequestMetrics implements RouterEvents {
           Map<OutcomeCode, Counter> outcomes = meters.requests.get(op);
           return outcomes == null ? null : outcomes.get(answer.outcome());
         });
-    if (answer instanceof KvAnswer.Failed failed && !isQuiet(op, failed)) {
+    if (answer instanceof KvAnswer.Failed failed && !isPollTimeout(op, failed)) {
       increment(answer.group(), meters -> meters.failures.get(failed.code()));
     }
   }
 
   /** Whether a long poll timed out without changes, which is not a failure. */
-  private static boolean isQuiet(Op op, KvAnswer.Failed answer) {
+  private static boolean isPollTimeout(Op op, KvAnswer.Failed answer) {
     return op == Op.MVCC_WATCH && answer.code() == FailureCode.TIMEOUT;
   }
 

@@ -58,7 +58,7 @@ final class BenchmarkPage {
     Files.writeString(
         page, text.substring(0, begin + BEGIN.length()) + markdown() + text.substring(end));
     for (Work work : Work.values()) {
-      Files.writeString(folder.resolve(pictureOf(work)), picture(work));
+      Files.writeString(folder.resolve(chartPath(work)), chart(work));
     }
   }
 
@@ -67,7 +67,7 @@ final class BenchmarkPage {
     conditions(text);
     for (Work work : Work.values()) {
       line(text, "\n### %s\n", heading(work));
-      line(text, "![%s](%s)\n", heading(work), pictureOf(work));
+      line(text, "![%s](%s)\n", heading(work), chartPath(work));
       table(text, work);
     }
     setups(text);
@@ -173,7 +173,7 @@ final class BenchmarkPage {
   }
 
   /** One bar per table row: throughput at the highest concurrency. */
-  private String picture(Work work) {
+  private String chart(Work work) {
     List<String> labels = new ArrayList<>();
     List<Double> values = new ArrayList<>();
     for (SystemUnderTest system : systems) {
@@ -188,7 +188,7 @@ final class BenchmarkPage {
   }
 
   static String bars(String title, List<String> labels, List<Double> values) {
-    double most = values.stream().mapToDouble(Double::doubleValue).max().orElse(1);
+    double maxValue = values.stream().mapToDouble(Double::doubleValue).max().orElse(1);
     StringBuilder svg = new StringBuilder();
     line(
         svg,
@@ -199,7 +199,7 @@ final class BenchmarkPage {
     line(svg, "<text x=\"16\" y=\"26\" font-size=\"15\">%s</text>", escaped(title));
     for (int i = 0; i < labels.size(); i++) {
       int y = 54 + 20 * i;
-      double width = 440 * values.get(i) / most;
+      double width = 440 * values.get(i) / maxValue;
       line(
           svg, "<text x=\"340\" y=\"%d\" text-anchor=\"end\">%s</text>", y, escaped(labels.get(i)));
       line(
@@ -228,7 +228,7 @@ final class BenchmarkPage {
     return String.format(Locale.ROOT, "%." + Math.max(0, digits - Math.max(whole, 0)) + "f", value);
   }
 
-  private static String pictureOf(Work work) {
+  private static String chartPath(Work work) {
     return work == Work.SET ? "benchmarks/writes.svg" : "benchmarks/reads.svg";
   }
 

@@ -57,26 +57,26 @@ public final class CompareMain implements Callable<Integer> {
 
   @Option(
       names = "--quick",
-      description = "A trial of some minutes, whose figures mean nothing: one round, no warm-up.")
+      description = "A smoke test of a few minutes: one round, short warm-up, unreliable figures.")
   private boolean quick;
 
   @Option(
       names = "--render",
-      description = "Measure nothing; make the page and the pictures of what is stored.")
+      description = "Only generate the page and charts from the stored results.")
   private boolean render;
 
-  @Option(names = "--rounds", description = "Turns of each system. Default: 3.")
+  @Option(names = "--rounds", description = "Trials per system. Default: 3.")
   private @Nullable Integer rounds;
 
   @Option(names = "--seconds", description = "How long each figure is measured. Default: 10.")
   private @Nullable Double seconds;
 
-  @Option(names = "--warmup", description = "Seconds that its load runs before that. Default: 3.")
+  @Option(names = "--warmup", description = "Warm-up seconds per figure. Default: 3.")
   private @Nullable Double warmup;
 
   @Option(
       names = "--base-port",
-      description = "Around which all ports lie, on the loopback address. Default: 28080.")
+      description = "Base for all loopback ports. Default: 28080.")
   private int basePort = 28_080;
 
   @Option(
@@ -102,7 +102,7 @@ public final class CompareMain implements Callable<Integer> {
     PrintWriter log = spec.commandLine().getErr();
     Path folder = folder();
     Path results = folder.resolve(RESULTS);
-    int lost = 0;
+    int failedTrials = 0;
     if (!render) {
       Site site =
           new Site(
@@ -122,16 +122,16 @@ public final class CompareMain implements Callable<Integer> {
       try (Suite suite = new Suite(site, work, settings(), OUTSTANDING, log)) {
         Thread end = Thread.ofPlatform().unstarted(suite::close);
         Runtime.getRuntime().addShutdownHook(end);
-        lost = suite.run(present, results);
+        failedTrials = suite.run(present, results);
         Runtime.getRuntime().removeShutdownHook(end);
       }
     }
     new BenchmarkPage(Results.read(results), Systems.ALL).write(folder);
     log.println("Written: " + folder.resolve("benchmarks.md"));
-    if (lost > 0) {
-      log.println("error: " + lost + " trials without a result; see above");
+    if (failedTrials > 0) {
+      log.println("error: " + failedTrials + " trials without a result; see above");
     }
-    return lost == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
+    return failedTrials == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
   }
 
   /** The versions of the selected, installed systems, by name. */
@@ -157,8 +157,8 @@ public final class CompareMain implements Callable<Integer> {
 
   private Path folder() {
     // Only a complete run updates the docs, because results of different runs are not comparable.
-    boolean whole = only.isEmpty() && !quick;
-    return root.resolve(whole ? "docs" : "bench/compare/target/trial");
+    boolean completeRun = only.isEmpty() && !quick;
+    return root.resolve(completeRun ? "docs" : "bench/compare/target/trial");
   }
 
   private Results.Head head(Map<String, String> versions) throws IOException {

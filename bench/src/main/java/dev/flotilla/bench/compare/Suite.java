@@ -112,7 +112,7 @@ final class Suite implements AutoCloseable {
         if (closed) {
           throw e;
         }
-        print("%s broke off: %s\n%s", system.title(), e, processes.tails());
+        print("%s failed: %s\n%s", system.title(), e, processes.tails());
         return List.of();
       }
     } finally {

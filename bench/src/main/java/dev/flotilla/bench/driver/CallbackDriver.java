@@ -51,7 +51,7 @@ public final class CallbackDriver implements Driver {
     outstanding[connection] = true;
     client.call(
         connection,
-        operation instanceof LoadOperation.Scan scan ? endingInPoll(scan) : operation,
+        operation instanceof LoadOperation.Scan scan ? withDeferredCallback(scan) : operation,
         answer -> {
           answered.add(new Answered(connection, operation, answer));
           Thread thread = waiting;
@@ -63,7 +63,7 @@ public final class CallbackDriver implements Driver {
   }
 
   /** Defers a scan's callback to the polling thread, which owns the state that it changes. */
-  private LoadOperation endingInPoll(LoadOperation.Scan scan) {
+  private LoadOperation withDeferredCallback(LoadOperation.Scan scan) {
     return new LoadOperation.Scan(
         scan.key(),
         scan.limit(),

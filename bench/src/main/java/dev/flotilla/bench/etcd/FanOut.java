@@ -54,8 +54,8 @@ public final class FanOut implements Measurement, AutoCloseable {
   public Histogram run(long nanos) throws InterruptedException {
     Histogram latencies = new Histogram(3);
     PutRequest put = PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build();
-    long began = System.nanoTime();
-    for (long now = began; now - began < nanos; ) {
+    long startNanos = System.nanoTime();
+    for (long now = startNanos; now - startNanos < nanos; ) {
       writer.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS).put(put);
       awaitAll();
       long ended = System.nanoTime();

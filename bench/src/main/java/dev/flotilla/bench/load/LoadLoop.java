@@ -42,7 +42,7 @@ final class LoadLoop implements Driver.Listener {
   private final Deque<Long> backlog = new ArrayDeque<>();
   // Nanoseconds since the start. A double, so that rounding does not change the rate.
   private double nextDue;
-  private long beganNanos;
+  private long startNanos;
 
   /**
    * @param nanoTime a monotonic clock in nanoseconds
@@ -76,12 +76,12 @@ final class LoadLoop implements Driver.Listener {
    * driver's timeout bounds that wait.
    */
   void run() throws IOException {
-    beganNanos = nanoTime.getAsLong();
+    startNanos = nanoTime.getAsLong();
     for (int connection = 0; connection < sinceNanos.length; connection++) {
       freed(connection);
     }
     while (pace.isOpen() && !ended()) {
-      long untilNextNanos = startWhatIsDue();
+      long untilNextNanos = startDueOperations();
       stats.waiting(backlog.size());
       driver.poll(Math.clamp(untilNextNanos, 0, POLL_NANOS), this);
     }
@@ -95,10 +95,10 @@ final class LoadLoop implements Driver.Listener {
   }
 
   /** Starts or queues all due operations. Returns the nanoseconds until the next one. */
-  private long startWhatIsDue() {
-    long elapsed = nanoTime.getAsLong() - beganNanos;
+  private long startDueOperations() {
+    long elapsed = nanoTime.getAsLong() - startNanos;
     while (nextDue <= elapsed && !exhausted) {
-      long due = beganNanos + (long) nextDue;
+      long due = startNanos + (long) nextDue;
       nextDue += pace.gapNanos(random);
       boolean isStarted = !free.isEmpty() || backlog.size() < pace.backlog();
       stats.due(isStarted);

@@ -78,7 +78,7 @@ public final class LoadRun {
         new LoadPlan(drivers, LOAD_CONNECTIONS, threads, source, Pace.CLOSED, 0, 0, timeoutNanos);
     try (Loops loops = new Loops(plan)) {
       Stats stats = new Stats();
-      follow(loops, Phase.LOAD, timeoutNanos, stats);
+      runPhase(loops, Phase.LOAD, timeoutNanos, stats);
       if (!loops.awaitDone(0)) {
         throw new IOException("the keys could not be loaded in time; failed: " + stats.failures());
       }
@@ -91,13 +91,13 @@ public final class LoadRun {
   public LoadResult run(LoadPlan plan) throws IOException, InterruptedException {
     try (Loops loops = new Loops(plan)) {
       loops.opened.await();
-      follow(loops, Phase.WARM_UP, plan.warmupNanos(), new Stats());
+      runPhase(loops, Phase.WARM_UP, plan.warmupNanos(), new Stats());
 
       Stats stats = new Stats();
       long cpuBefore = processCpuNanos();
-      long began = nanoTime.getAsLong();
-      List<Long> perSecond = follow(loops, Phase.MEASURE, plan.measureNanos(), stats);
-      long measured = Math.max(1, nanoTime.getAsLong() - began);
+      long startNanos = nanoTime.getAsLong();
+      List<Long> perSecond = runPhase(loops, Phase.MEASURE, plan.measureNanos(), stats);
+      long measured = Math.max(1, nanoTime.getAsLong() - startNanos);
       long cpu = processCpuNanos() - cpuBefore;
 
       loops.stopped = true;
@@ -112,14 +112,14 @@ public final class LoadRun {
    *
    * @return the throughput of each interval, in successes per second
    */
-  private List<Long> follow(Loops loops, Phase phase, long lengthNanos, Stats total)
+  private List<Long> runPhase(Loops loops, Phase phase, long lengthNanos, Stats total)
       throws IOException, InterruptedException {
     List<Long> perSecond = new ArrayList<>();
-    long began = nanoTime.getAsLong();
-    long last = began;
+    long startNanos = nanoTime.getAsLong();
+    long last = startNanos;
     boolean done = false;
     while (!done) {
-      long left = lengthNanos - (last - began);
+      long left = lengthNanos - (last - startNanos);
       boolean extended =
           phase == Phase.MEASURE
               && total.successes() + total.failureCount() < MIN_ANSWERS
@@ -133,7 +133,7 @@ public final class LoadRun {
       loops.stats.forEach(interval::take);
       long took = Math.max(1, now - last);
       perSecond.add(Math.round(interval.successes() * 1e9 / took));
-      listener.accept(new Tick(phase, now - began, took, interval));
+      listener.accept(new Tick(phase, now - startNanos, took, interval));
       total.take(interval);
       total.waiting(interval.waiting());
       last = now;
@@ -212,7 +212,7 @@ public final class LoadRun {
       } catch (TimeoutException e) {
         return false;
       } catch (ExecutionException e) {
-        throw new IOException("a driver broke: " + e.getCause(), e);
+        throw new IOException("a driver failed: " + e.getCause(), e);
       }
     }
 

@@ -31,7 +31,7 @@ final class MixedOperations implements OperationSource {
   private final Map<Integer, Integer> inserting = new HashMap<>();
   private final Map<Integer, Integer> modifying = new HashMap<>();
   // Inserts that failed and are tried again; at most one for each connection.
-  private final Deque<Integer> again = new ArrayDeque<>();
+  private final Deque<Integer> retries = new ArrayDeque<>();
 
   MixedOperations(Mix mix, Distribution distribution, Dataset data, SplittableRandom random) {
     this.mix = mix;
@@ -47,7 +47,7 @@ final class MixedOperations implements OperationSource {
       case READ -> data.get(choose());
       case UPDATE -> data.set(choose(), random);
       case INSERT -> {
-        int number = again.isEmpty() ? data.claim() : again.remove();
+        int number = retries.isEmpty() ? data.claim() : retries.remove();
         inserting.put(connection, number);
         yield data.set(number, random);
       }
@@ -88,7 +88,7 @@ final class MixedOperations implements OperationSource {
     Integer inserted = inserting.remove(connection);
     if (inserted != null) {
       // Retried, because later keys become readable only after this insert is acknowledged.
-      again.add(inserted);
+      retries.add(inserted);
     }
   }
 

@@ -47,14 +47,14 @@ public interface OperationSource {
     return (thread, threads) -> {
       SplittableRandom random = stream(seed, thread);
       // At most one for each connection.
-      Deque<LoadOperation> again = new ArrayDeque<>();
+      Deque<LoadOperation> retries = new ArrayDeque<>();
       return new OperationSource() {
         private int next = thread;
 
         @Override
         public @Nullable LoadOperation next(int connection) {
-          if (!again.isEmpty() || next >= data.loaded()) {
-            return again.poll();
+          if (!retries.isEmpty() || next >= data.loaded()) {
+            return retries.poll();
           }
           int number = next;
           next += threads;
@@ -63,7 +63,7 @@ public interface OperationSource {
 
         @Override
         public void failed(int connection, LoadOperation operation) {
-          again.add(operation);
+          retries.add(operation);
         }
       };
     };

@@ -198,8 +198,8 @@ public final class SocketDriver<M> implements Driver {
     @Override
     @SuppressWarnings("unchecked") // The protocol's own decoder made the answer.
     public void channelRead(ChannelHandlerContext context, Object message) {
-      LoadOperation asked = operation;
-      if (context.channel() != channel || asked == null) {
+      LoadOperation pending = operation;
+      if (context.channel() != channel || pending == null) {
         context.close();
         return;
       }
@@ -208,7 +208,7 @@ public final class SocketDriver<M> implements Driver {
       if (!protocol.keepsAlive(answer)) {
         disconnect();
       }
-      finish(protocol.check(asked, answer));
+      finish(protocol.check(pending, answer));
     }
 
     @Override

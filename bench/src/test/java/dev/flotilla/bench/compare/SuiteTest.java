@@ -76,7 +76,7 @@ final class SuiteTest {
     assertThat(trials).containsExactly("a", "a", "b", "b", "b", "b", "a");
     assertThat(lost).isEqualTo(2);
     assertThat(Results.read(results).entries()).extracting(Results.Entry::system).containsOnly("a");
-    assertThat(told.toString()).contains("b broke off").contains("no luck");
+    assertThat(told.toString()).contains("b failed").contains("no luck");
   }
 
   private Suite suite(Path work) {

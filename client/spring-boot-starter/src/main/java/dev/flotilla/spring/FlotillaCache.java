@@ -23,7 +23,7 @@ import org.springframework.core.serializer.support.SerializationDelegate;
 
 /** One cache. Reads are linearizable, so no instance sees an entry that another has evicted. */
 final class FlotillaCache extends AbstractValueAdaptingCache {
-  private static final int DELETES_AT_ONCE = 500;
+  private static final int DELETE_BATCH_SIZE = 500;
   private static final Executor BLOCKING = Thread::startVirtualThread;
 
   private final String name;
@@ -135,7 +135,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     client
         .scan(prefix)
         .map(key -> Request.delete(key.bytes()))
-        .gather(Gatherers.windowFixed(DELETES_AT_ONCE))
+        .gather(Gatherers.windowFixed(DELETE_BATCH_SIZE))
         .forEach(deletes -> client.executeAll(deletes).forEach(Outcome::orElseThrow));
   }
 

@@ -130,7 +130,7 @@ final class ClusterJoin {
     }
 
     /** Orders replicas by how current their membership is; the last is the most current. */
-    static final Comparator<Hosted> BY_KNOWLEDGE =
+    static final Comparator<Hosted> BY_RECENCY =
         Comparator.comparing(Hosted::leads)
             .thenComparingLong(hosted -> hosted.leads() ? hosted.replica.getTerm() : 0)
             .thenComparingLong(hosted -> hosted.replica.getMembershipTerm())
@@ -145,7 +145,7 @@ final class ClusterJoin {
           .forEach(replica -> hosted.put(node.id(), new Hosted(node, replica)));
     }
     GroupView expected = known.get(id);
-    Hosted best = hosted.values().stream().max(Hosted.BY_KNOWLEDGE).orElse(null);
+    Hosted best = hosted.values().stream().max(Hosted.BY_RECENCY).orElse(null);
     Hosted leader = best != null && best.leads() ? best : null;
     List<Member> members = new ArrayList<>();
     for (MemberStatus member : membership(expected, best)) {

@@ -71,42 +71,42 @@ public final class ClusterMonitor {
    * @return completes normally, within the timeout
    */
   public CompletableFuture<ClusterView> look(List<GroupView> known, Collection<String> addresses) {
-    Look look = new Look(known);
-    look.ask(
+    Poll poll = new Poll(known);
+    poll.query(
         Stream.concat(
             known.stream()
                 .flatMap(group -> group.members().stream())
                 .map(GroupView.Member::address),
             addresses.stream()));
-    look.done(); // releases the initial count; completes the view if there was no node to query
-    return look.view;
+    poll.done(); // releases the initial count; completes the view if there was no node to query
+    return poll.view;
   }
 
-  private final class Look {
+  private final class Poll {
     final CompletableFuture<ClusterView> view = new CompletableFuture<>();
     private final Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     private final List<GroupView> known;
 
     // Guarded by this.
-    private final Set<String> asked = new HashSet<>();
+    private final Set<String> queried = new HashSet<>();
     private final Map<String, NodeAnswer> answers = new LinkedHashMap<>();
-    private int underWay = 1;
+    private int inFlight = 1;
 
-    Look(List<GroupView> known) {
+    Poll(List<GroupView> known) {
       this.known = known;
     }
 
-    void ask(Stream<String> addresses) {
-      List<String> unasked;
+    void query(Stream<String> addresses) {
+      List<String> newAddresses;
       synchronized (this) {
-        unasked =
+        newAddresses =
             addresses
                 .filter(
-                    address -> !address.isEmpty() && asked.size() < MAX_NODES && asked.add(address))
+                    address -> !address.isEmpty() && queried.size() < MAX_NODES && queried.add(address))
                 .toList();
-        underWay += unasked.size();
+        inFlight += newAddresses.size();
       }
-      for (String address : unasked) {
+      for (String address : newAddresses) {
         var _ =
             admin
                 .status(address, request(address), deadline)
@@ -124,7 +124,7 @@ public final class ClusterMonitor {
         answers.put(address, answer);
       }
       if (answer instanceof NodeAnswer.Answered(NodeStatus status)) {
-        ask(
+        query(
             status.getReplicasList().stream()
                 .flatMap(replica -> replica.getMembersList().stream())
                 .map(member -> member.getAddress()));
@@ -134,11 +134,11 @@ public final class ClusterMonitor {
 
     void done() {
       synchronized (this) {
-        if (--underWay > 0) {
+        if (--inFlight > 0) {
           return;
         }
       }
-      admin.retainOnly(asked);
+      admin.retainOnly(queried);
       view.complete(join(known, answers));
     }
   }

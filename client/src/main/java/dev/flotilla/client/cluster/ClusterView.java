@@ -196,14 +196,14 @@ public record ClusterView(
       @Nullable Long lag,
       @Nullable Long sinceContactMillis) {
     /** Longer than the time after which a leader without a quorum steps down. */
-    private static final long HEARD_MILLIS = 2_000;
+    private static final long RECENT_CONTACT_MILLIS = 2_000;
 
     /** Whether the node is unreachable from here but still responds to the group's leader. */
     boolean isHeardByLeader() {
       return state == State.UNREACHABLE
           && lag != null
           && sinceContactMillis != null
-          && sinceContactMillis < HEARD_MILLIS;
+          && sinceContactMillis < RECENT_CONTACT_MILLIS;
     }
 
     /** Why the replica does not work, in a few words; empty when it does. */

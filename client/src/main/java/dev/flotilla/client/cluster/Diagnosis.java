@@ -74,11 +74,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     Diagnosis diagnosis() {
-      List<Group> lost = view.groups().stream().filter(group -> !isWell(group)).toList();
-      lost.forEach(this::examine);
+      List<Group> unavailable = view.groups().stream().filter(group -> !isWritable(group)).toList();
+      unavailable.forEach(this::examine);
       view.nodes().forEach(this::examine);
       view.groups().stream().filter(Group::takesWrites).forEach(this::examineMembers);
-      double share = lost.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
+      double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       return new Diagnosis(
           merged().stream()
               .sorted(
@@ -87,24 +87,24 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
                       .thenComparing(Finding::runbook))
               .toList(),
           share,
-          conclusion(lost, share));
+          conclusion(unavailable, share));
     }
 
-    private static boolean isWell(Group group) {
+    private static boolean isWritable(Group group) {
       return group.takesWrites()
           && group.leader() != null
           && !group.leader().node().status().getDiskFull();
     }
 
-    private String conclusion(List<Group> lost, double share) {
+    private String conclusion(List<Group> unavailable, double share) {
       if (view.groups().isEmpty()) {
         return "No group is known.";
       }
-      List<String> data = lost.stream().filter(group -> !group.isMeta()).map(Group::name).toList();
-      if (data.isEmpty() && !lost.isEmpty()) {
+      List<String> data = unavailable.stream().filter(group -> !group.isMeta()).map(Group::name).toList();
+      if (data.isEmpty() && !unavailable.isEmpty()) {
         return "Every group with data takes writes.";
       }
-      if (!lost.isEmpty()) {
+      if (!unavailable.isEmpty()) {
         String names = list(data, "and");
         String keys =
             share == 0 ? "" : String.format(Locale.ROOT, ": %.0f %% of all keys", 100 * share);
@@ -120,11 +120,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (lacking > 0) {
         withoutQuorum(group, lacking);
       } else if (leader == null) {
-        boolean lasts = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
+        boolean stuck = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
         add(
             group,
-            group.answeringVoters() + (lasts ? ", but elect no leader" : " and elect a leader"),
-            lasts
+            group.answeringVoters() + (stuck ? ", but elect no leader" : " and elect a leader"),
+            stuck
                 ? "check the network between them, and their disks"
                 : "wait, that takes a second or two",
             List.of("flotilla members " + group.name()),
@@ -193,7 +193,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
     private void examine(Node node) {
       if (!node.answers()) {
-        silent(node);
+        examineUnreachable(node);
         return;
       }
       boolean leads =
@@ -218,7 +218,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
     }
 
-    private void silent(Node node) {
+    private void examineUnreachable(Node node) {
       List<Group> groups =
           view.groups().stream()
               .filter(group -> group.member(node.id()).map(Member::voter).orElse(false))

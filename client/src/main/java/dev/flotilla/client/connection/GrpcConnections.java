@@ -26,7 +26,7 @@ public final class GrpcConnections implements NodeConnections {
   private static final Logger log = LoggerFactory.getLogger(GrpcConnections.class);
 
   /** Time for the requests in flight to a removed node before its connection closes. */
-  private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final NodeClient.Options options;
   private final Network network;
@@ -34,10 +34,10 @@ public final class GrpcConnections implements NodeConnections {
   private final Map<Integer, Connections> clients = new ConcurrentHashMap<>();
 
   // Guarded by this.
-  private final List<Leaving> leaving = new ArrayList<>();
+  private final List<Draining> draining = new ArrayList<>();
   private boolean closed;
 
-  private record Leaving(Connections client, long untilNanos) {}
+  private record Draining(Connections client, long untilNanos) {}
 
   /** The connections to one node. Each opens with its first request. */
   private record Connections(NodeClient small, NodeClient large) {
@@ -107,20 +107,20 @@ public final class GrpcConnections implements NodeConnections {
             new Connections(
                 new NodeClient(address, options, network),
                 new NodeClient(address, options.forLargeAnswers(), network)));
-        log.debug("node n{} is found at {}", node, address);
+        log.debug("node n{} has the address {}", node, address);
         if (present != null) {
-          leave(present);
+          drain(present);
         }
       }
     });
     clients.forEach((node, client) -> {
       if (!addresses.containsKey(node)) {
         clients.remove(node);
-        leave(client);
-        log.debug("node n{} is not asked any more", node);
+        drain(client);
+        log.debug("node n{} was removed; closing its connections", node);
       }
     });
-    closeLeaving();
+    closeDrained();
   }
 
   /** Empty when the address is invalid; requests to the node are then refused. */
@@ -129,23 +129,23 @@ public final class GrpcConnections implements NodeConnections {
       return NodeAddress.parse(text).toString();
     } catch (IllegalArgumentException e) {
       // Debug level, because this repeats with every update of the members.
-      log.debug("nobody knows where node n{} is: {}", node, e.getMessage());
+      log.debug("node n{} has an invalid address: {}", node, e.getMessage());
       return "";
     }
   }
 
-  private void leave(Connections client) {
-    leaving.add(new Leaving(client, nanoTime.getAsLong() + LEAVING_NANOS));
+  private void drain(Connections client) {
+    draining.add(new Draining(client, nanoTime.getAsLong() + DRAIN_NANOS));
   }
 
-  private void closeLeaving() {
+  private void closeDrained() {
     long now = nanoTime.getAsLong();
-    leaving.removeIf(gone -> {
-      boolean over = gone.client.isIdle() || now - gone.untilNanos >= 0;
-      if (over) {
-        gone.client.closeLater();
+    draining.removeIf(old -> {
+      boolean drained = old.client.isIdle() || now - old.untilNanos >= 0;
+      if (drained) {
+        old.client.closeLater();
       }
-      return over;
+      return drained;
     });
   }
 
@@ -155,7 +155,7 @@ public final class GrpcConnections implements NodeConnections {
     synchronized (this) {
       closed = true;
       open.addAll(clients.values());
-      leaving.forEach(gone -> open.add(gone.client));
+      draining.forEach(old -> open.add(old.client));
     }
     open.forEach(Connections::close);
   }

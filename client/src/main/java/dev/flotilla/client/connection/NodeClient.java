@@ -121,17 +121,17 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private final Backoff backoff;
   private final ExchangeStream.Listener streamListener = new StreamListener();
   private @Nullable ExchangeStream stream;
-  private boolean clusterNamed;
+  private boolean clusterIdSent;
   private boolean ticking;
   private long lastIdAtTick;
 
   /** The next tick, when it is postponed because only long polls are pending. */
-  private @Nullable Future<?> distantTick;
+  private @Nullable Future<?> postponedTick;
 
   private boolean idleCheckScheduled;
   private long lastId;
   private long redialAtNanos;
-  private String whyDown = "not connected yet";
+  private String disconnectReason = "not connected yet";
 
   /**
    * @param address {@code host:port} of the node's gRPC server
@@ -263,7 +263,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return;
     }
     if (stream == null && !dial()) {
-      failUnsent("no connection to " + address + ": " + whyDown);
+      failUnsent("no connection to " + address + ": " + disconnectReason);
       return;
     }
     while (stream != null
@@ -272,7 +272,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         && sent.size() < options.maxUnanswered) {
       RequestBatch batch = nextBatch();
       if (batch.getRequestsCount() > 0) {
-        clusterNamed = true;
+        clusterIdSent = true;
         stream.send(batch);
       }
     }
@@ -282,7 +282,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     if (System.nanoTime() - redialAtNanos < 0) {
       return false;
     }
-    clusterNamed = false;
+    clusterIdSent = false;
     ExchangeStream dialed = new ExchangeStream(network, address, loop, streamListener);
     stream = dialed;
     dialed.start();
@@ -291,7 +291,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   private RequestBatch nextBatch() {
     RequestBatch.Builder batch = RequestBatch.newBuilder();
-    if (!clusterNamed) {
+    if (!clusterIdSent) {
       batch.setClusterId(options.clusterId);
     }
     long now = System.nanoTime();
@@ -331,9 +331,9 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   }
 
   private void tickLater() {
-    if (distantTick != null) {
-      distantTick.cancel(false);
-      distantTick = null;
+    if (postponedTick != null) {
+      postponedTick.cancel(false);
+      postponedTick = null;
     }
     if (!ticking && deadlines.size() > 0) {
       ticking = true;
@@ -343,11 +343,11 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   private void tick() {
     ticking = false;
-    distantTick = null;
+    postponedTick = null;
     deadlines.advance(System.nanoTime(), this::expire);
     if (!ticking && lastId == lastIdAtTick && unsent.isEmpty() && deadlines.size() > 0) {
       long nanos = Math.min(deadlines.nanosToNext(System.nanoTime()), MAX_TICK_NANOS);
-      distantTick = loop.schedule(this::tick, nanos, TimeUnit.NANOSECONDS);
+      postponedTick = loop.schedule(this::tick, nanos, TimeUnit.NANOSECONDS);
     } else {
       tickLater();
     }
@@ -420,9 +420,9 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       connected = false;
       String reason =
           status.getDescription() == null ? status.getCode().name() : status.getDescription();
-      if (!reason.equals(whyDown)) {
+      if (!reason.equals(disconnectReason)) {
         log.info("stream to node {} ended: {} {}", address, status.getCode(), reason);
-        whyDown = reason;
+        disconnectReason = reason;
       }
       // A stream that worked is reopened at once: usually the node's process has restarted.
       redialAtNanos = System.nanoTime() + (hadAnswered ? 0 : backoff.nextNanos());
@@ -468,7 +468,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         done.countDown();
       });
       if (!loop.inEventLoop() && !done.await(1, TimeUnit.SECONDS)) {
-        log.warn("the event loop of the client of {} did not answer its close", address);
+        log.warn("the event loop of the client of {} did not close it in time", address);
       }
     } catch (RejectedExecutionException networkClosed) {
       log.debug("client of {} closed after its network", address);

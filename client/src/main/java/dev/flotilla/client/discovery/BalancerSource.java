@@ -33,7 +33,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
                     ? "nothing listens there"
                     : cause instanceof HttpTimeoutException
                         ? "no answer in time"
-                        : "this is no Flotilla balancer");
+                        : "this is not a Flotilla balancer");
           }
           boolean ours =
               response.statusCode() == 200
@@ -44,7 +44,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
                       .isPresent();
           return ours
               ? read(response.body())
-              : failed("this is no Flotilla balancer (HTTP " + response.statusCode() + ")");
+              : failed("this is not a Flotilla balancer (HTTP " + response.statusCode() + ")");
         })
         .thenCompose(answer -> answer);
   }

@@ -54,20 +54,20 @@ public final class Discovery {
       Duration timeout,
       RouterEnvironment environment) {
     Discovery discovery = new Discovery(sources, clusterId, timeout, environment);
-    discovery.askAll();
+    discovery.queryAll();
     return discovery.found;
   }
 
-  private void askAll() {
+  private void queryAll() {
     long leftNanos = Math.max(1, deadlineNanos - environment.ticker().nanoTime());
     Duration askTimeout = Duration.ofNanos(Math.min(leftNanos, ASK_TIMEOUT_NANOS));
-    List<CompletableFuture<Void>> asked =
+    List<CompletableFuture<Void>> queries =
         IntStream.range(0, sources.size())
             .mapToObj(i ->
                 sources
                     .get(i)
                     .ask(askTimeout)
-                    .thenAccept(layout -> take(sources.get(i), layout))
+                    .thenAccept(layout -> onLayout(sources.get(i), layout))
                     .exceptionally(failure -> {
                       Throwable cause = failure.getCause() == null ? failure : failure.getCause();
                       // The last attempt may be too short for an answer; its timeout must not hide
@@ -78,10 +78,10 @@ public final class Discovery {
                       return null;
                     }))
             .toList();
-    CompletableFuture.allOf(asked.toArray(new CompletableFuture<?>[0])).thenRun(this::askAgain);
+    CompletableFuture.allOf(queries.toArray(new CompletableFuture<?>[0])).thenRun(this::retryOrFail);
   }
 
-  private void take(LayoutSource source, ClusterLayout layout) {
+  private void onLayout(LayoutSource source, ClusterLayout layout) {
     if (clusterId != null && !clusterId.equals(layout.getClusterId())) {
       found.completeExceptionally(
           new DiscoveryException(
@@ -92,7 +92,7 @@ public final class Discovery {
     }
   }
 
-  private void askAgain() {
+  private void retryOrFail() {
     if (found.isDone()) {
       return;
     }
@@ -106,6 +106,6 @@ public final class Discovery {
               "no cluster was found within " + timeout.toMillis() + " ms. " + reasons));
       return;
     }
-    environment.timer().after(PAUSE_NANOS, this::askAll);
+    environment.timer().after(PAUSE_NANOS, this::queryAll);
   }
 }

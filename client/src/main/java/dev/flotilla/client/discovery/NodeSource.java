@@ -56,8 +56,8 @@ record NodeSource(NodeAddress address, Network network) implements LayoutSource 
       case UNAVAILABLE, INTERNAL ->
           DiscoveryException.isRefusedConnection(status.getCause())
               ? "nothing listens there"
-              : "this is no Flotilla node";
-      case UNIMPLEMENTED -> "this is no Flotilla node of this version";
+              : "this is not a Flotilla node";
+      case UNIMPLEMENTED -> "this is not a Flotilla node of this version";
       default -> String.valueOf(status.getDescription());
     };
   }

@@ -37,13 +37,13 @@ public final class MetaFollower implements AutoCloseable {
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Timeout of the initial read. The retry then falls back to any replica. */
-  private static final CallOptions FIRST = new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
+  private static final CallOptions INITIAL_READ = new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
   /** After this timeout the poll is repeated, because the replica may be partitioned. */
   private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
 
   /** A cheap query that returns the replica's index and revision. */
-  private static final Query NOTHING =
+  private static final Query REVISION_QUERY =
       Query.newBuilder()
           .setRange(
               RangeRequest.newBuilder().setKey(KeyInterval.UNBOUNDED).setCountOnly(true).build())
@@ -99,9 +99,9 @@ public final class MetaFollower implements AutoCloseable {
   private void readAll(RangePages pages, RangeRequest page) {
     Query query = Query.newBuilder().setRange(page).build();
     Consistency consistency = anyReplica ? Consistency.STALE : Consistency.LINEARIZABLE;
-    ask(
+    send(
         new MvccRequest.Read(group, query, consistency, anyReplica ? index : 0, true),
-        FIRST,
+        INITIAL_READ,
         answer -> {
           QueryResult result = answer.result();
           if (result.getStatus() != Status.STATUS_OK || answer.index() == 0) {
@@ -133,7 +133,7 @@ public final class MetaFollower implements AutoCloseable {
             .setRangeEnd(end)
             .build();
     Query query = Query.newBuilder().setEvents(events).build();
-    ask(
+    send(
         new MvccRequest.Read(group, query, Consistency.STALE, index, true),
         CallOptions.DEFAULT,
         answer -> {
@@ -177,8 +177,8 @@ public final class MetaFollower implements AutoCloseable {
   }
 
   private void awaitChange() {
-    ask(
-        new MvccRequest.Read(group, NOTHING, Consistency.STALE, index + 1, false),
+    send(
+        new MvccRequest.Read(group, REVISION_QUERY, Consistency.STALE, index + 1, false),
         LONG_POLL,
         answer -> {
           index = Math.max(index, answer.index());
@@ -190,7 +190,7 @@ public final class MetaFollower implements AutoCloseable {
         });
   }
 
-  private void ask(MvccRequest.Read request, CallOptions options, Consumer<MvccAnswer.Read> then) {
+  private void send(MvccRequest.Read request, CallOptions options, Consumer<MvccAnswer.Read> then) {
     if (closed) {
       return;
     }
@@ -206,7 +206,7 @@ public final class MetaFollower implements AutoCloseable {
               }
             })
             .exceptionally(failure -> {
-              log.error("following meta failed; it goes on", failure);
+              log.error("following meta failed; retrying", failure);
               retry();
               return null;
             });

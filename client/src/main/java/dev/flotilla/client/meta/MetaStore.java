@@ -68,7 +68,7 @@ public final class MetaStore {
               }
               case KvAnswer.Failed failed -> throw new MetaException(failed);
               case MvccAnswer.Executed _ ->
-                  throw new IllegalStateException("a query is no command");
+                  throw new IllegalStateException("got a command result for a query");
             });
   }
 
@@ -99,7 +99,7 @@ public final class MetaStore {
                     : OptionalLong.empty();
               }
               case KvAnswer.Failed failed -> throw new MetaException(failed);
-              case MvccAnswer.Read _ -> throw new IllegalStateException("a command is no query");
+              case MvccAnswer.Read _ -> throw new IllegalStateException("got a query result for a command");
             });
   }
 

@@ -17,7 +17,7 @@ public final class ClientSession {
   private final long clientLow;
 
   /** One bit per number of the window [lowest, lowest + window): set = in flight. */
-  private final long[] underWay;
+  private final long[] inFlight;
 
   private final int window;
   private long lowest = 1;
@@ -35,7 +35,7 @@ public final class ClientSession {
     this.clientHigh = random.nextLong() | 1;
     this.clientLow = random.nextLong();
     this.window = window;
-    this.underWay = new long[window / Long.SIZE];
+    this.inFlight = new long[window / Long.SIZE];
   }
 
   /**
@@ -47,14 +47,14 @@ public final class ClientSession {
       return null;
     }
     long seq = next++;
-    underWay[word(seq)] |= bit(seq);
+    inFlight[word(seq)] |= bit(seq);
     return new CallerIdentity(clientHigh, clientLow, seq, lowest);
   }
 
   /** The command was answered and will not be sent again. */
   public synchronized void end(long seq) {
-    underWay[word(seq)] &= ~bit(seq);
-    while (lowest < next && (underWay[word(lowest)] & bit(lowest)) == 0) {
+    inFlight[word(seq)] &= ~bit(seq);
+    while (lowest < next && (inFlight[word(lowest)] & bit(lowest)) == 0) {
       lowest++;
     }
   }

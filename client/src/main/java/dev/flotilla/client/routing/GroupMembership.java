@@ -34,7 +34,7 @@ final class GroupMembership {
   private final Runnable onChange;
   private volatile State state;
 
-  private record State(List<Member> members, long term, long index, @Nullable Member guest) {}
+  private record State(List<Member> members, long term, long index, @Nullable Member hintedLeader) {}
 
   /**
    * @param onChange called after every change of {@link #everyone}, on the thread that caused it
@@ -55,11 +55,11 @@ final class GroupMembership {
   /** The members and the hinted leader, ascending by id. */
   List<Member> members() {
     State now = state;
-    if (now.guest == null) {
+    if (now.hintedLeader == null) {
       return now.members;
     }
     List<Member> all = new ArrayList<>(now.members);
-    all.add(now.guest);
+    all.add(now.hintedLeader);
     all.sort(Comparator.comparingInt(Member::node));
     return all;
   }
@@ -83,7 +83,7 @@ final class GroupMembership {
         return true;
       }
     }
-    return now.guest != null && now.guest.node() == node;
+    return now.hintedLeader != null && now.hintedLeader.node() == node;
   }
 
   /** Adopts a membership unless it is older. An equal version may carry new addresses. */
@@ -103,7 +103,7 @@ final class GroupMembership {
       }
       // Drops the hinted leader: it is a member now, or the hint was wrong.
       state = new State(members, reported.getTerm(), reported.getIndex(), null);
-      if (members.equals(now.members) && now.guest == null) {
+      if (members.equals(now.members) && now.hintedLeader == null) {
         return;
       }
     }

@@ -55,9 +55,9 @@ public final class KeyWalk {
     if (scan.range().isEmpty()) {
       return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
     }
-    List<Integer> asked = groupsOf(scan.range());
-    int keysEach = Math.min(scan.limit(), 2 * scan.limit() / asked.size() + SPARE_KEYS);
-    return new Page(scan, options, asked).round(scan.range(), keysEach, MAX_ROUNDS);
+    List<Integer> targetGroups = groupsOf(scan.range());
+    int keysEach = Math.min(scan.limit(), 2 * scan.limit() / targetGroups.size() + SPARE_KEYS);
+    return new Page(scan, options, targetGroups).round(scan.range(), keysEach, MAX_ROUNDS);
   }
 
   /** The groups that may hold keys of the range: only one if all keys share a hash tag. */
@@ -86,23 +86,23 @@ public final class KeyWalk {
   private final class Page {
     private final KvRequest.Scan scan;
     private final CallOptions options;
-    private final List<Integer> asked;
+    private final List<Integer> targetGroups;
     private final long startNanos = ticker.nanoTime();
     private final List<Key> keys = new ArrayList<>();
     private long bytes;
 
-    Page(KvRequest.Scan scan, CallOptions options, List<Integer> asked) {
+    Page(KvRequest.Scan scan, CallOptions options, List<Integer> targetGroups) {
       this.scan = scan;
       this.options = options;
-      this.asked = asked;
+      this.targetGroups = targetGroups;
     }
 
     /** Asks all groups at once for the keys from the range's start on. */
     CompletableFuture<KvAnswer> round(KeyInterval range, int keysEach, int roundsLeft) {
-      int bytesEach = (int) Math.max(1, (scan.maxBytes() - bytes) / asked.size());
+      int bytesEach = (int) Math.max(1, (scan.maxBytes() - bytes) / targetGroups.size());
       CallOptions left = options.after(ticker.nanoTime() - startNanos);
       List<CompletableFuture<KvAnswer>> lists =
-          asked.stream()
+          targetGroups.stream()
               .map(group ->
                   service.execute(
                       new KvRequest.Scan(group, range, keysEach, bytesEach, scan.maxValueBytes()),

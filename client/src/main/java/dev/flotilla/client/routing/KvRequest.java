@@ -117,7 +117,7 @@ public sealed interface KvRequest {
 
     public Get {
       if (maxValueBytes < 0) {
-        throw new IllegalArgumentException("no room for a value: " + maxValueBytes);
+        throw new IllegalArgumentException("maxValueBytes is negative: " + maxValueBytes);
       }
     }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * cut off from the group, while the leader of the lower term still serves.
  */
 final class LeaderCache {
-  private static final int NOBODY = 0;
+  private static final int NO_LEADER = 0;
 
   private final Cache<Integer, Leader> leaders;
 
@@ -28,7 +28,7 @@ final class LeaderCache {
 
   @Nullable Leader get(int group) {
     Leader leader = leaders.getIfPresent(group);
-    return leader == null || leader.node() == NOBODY ? null : leader;
+    return leader == null || leader.node() == NO_LEADER ? null : leader;
   }
 
   /** The term of the newest leader known; 0 = none. */
@@ -43,21 +43,21 @@ final class LeaderCache {
    *
    * @return whether {@link #get} now returns this leader and did not before
    */
-  boolean learn(int group, Leader heard) {
+  boolean learn(int group, Leader reported) {
     Leader before = leaders.getIfPresent(group);
-    if (heard.equals(before)) {
+    if (reported.equals(before)) {
       return false;
     }
     Leader after =
         leaders
             .asMap()
-            .merge(group, heard, (known, offered) -> replaces(offered, known) ? offered : known);
-    return heard.equals(after);
+            .merge(group, reported, (known, offered) -> replaces(offered, known) ? offered : known);
+    return reported.equals(after);
   }
 
   private static boolean replaces(Leader offered, Leader known) {
     return offered.term() > known.term()
-        || (offered.term() == known.term() && known.node() == NOBODY);
+        || (offered.term() == known.term() && known.node() == NO_LEADER);
   }
 
   /**
@@ -70,7 +70,7 @@ final class LeaderCache {
    * @return whether the leader was stored
    */
   boolean learnHint(int group, GroupMembership members, Reply reply) {
-    if (!reply.hasLeader() || reply.getLeader().getNode() == NOBODY) {
+    if (!reply.hasLeader() || reply.getLeader().getNode() == NO_LEADER) {
       return false;
     }
     LeaderHint hint = reply.getLeader();
@@ -84,10 +84,10 @@ final class LeaderCache {
   }
 
   /** Removes a leader that no longer answers or leads. Its term is kept. A newer leader stays. */
-  void forget(int group, Leader gone) {
+  void forget(int group, Leader stale) {
     leaders
         .asMap()
         .computeIfPresent(
-            group, (id, known) -> known.equals(gone) ? new Leader(NOBODY, known.term()) : known);
+            group, (id, known) -> known.equals(stale) ? new Leader(NO_LEADER, known.term()) : known);
   }
 }

@@ -64,22 +64,22 @@ final class LeaderFinder {
    * possibly the calling one.
    */
   void find(Runnable onEnd) {
-    Round begun;
+    Round newRound;
     long delayNanos;
     synchronized (this) {
       if (round != null) {
         round.waiting.add(onEnd);
         return;
       }
-      begun = new Round();
-      begun.waiting.add(onEnd);
-      round = begun;
+      newRound = new Round();
+      newRound.waiting.add(onEnd);
+      round = newRound;
       delayNanos = Math.max(0, lastStartNanos + pause() - environment.ticker().nanoTime());
     }
     if (delayNanos == 0) {
-      begun.start();
+      newRound.start();
     } else {
-      environment.timer().after(delayNanos, begun::start);
+      environment.timer().after(delayNanos, newRound::start);
     }
   }
 
@@ -95,16 +95,16 @@ final class LeaderFinder {
     private int unanswered;
 
     void start() {
-      List<GroupView.Member> asked;
+      List<GroupView.Member> targets;
       synchronized (LeaderFinder.this) {
         lastStartNanos = environment.ticker().nanoTime();
-        asked = failedRounds == 0 ? members.members() : members.everyone();
-        unanswered = asked.size();
+        targets = failedRounds == 0 ? members.members() : members.everyone();
+        unanswered = targets.size();
       }
       environment.timer().after(ROUND_TIMEOUT_NANOS, () -> end(false));
       // Replies are accepted after the end of their round too: under load even the leader may
       // answer later than that, and would otherwise never be found.
-      for (GroupView.Member member : asked) {
+      for (GroupView.Member member : targets) {
         nodes
             .to(member.node())
             .query(

@@ -8,8 +8,8 @@ public enum RetryReason {
   /** The node is unreachable, was removed, or lost leadership. */
   NODE_LOST(FailureCode.NO_LEADER, "the group's leader was lost and no other answered"),
   /** The node does not host the group, or its replica has failed. Another member may lead soon. */
-  REPLICA_UNFIT(FailureCode.NO_LEADER, "the replica asked is not fit to serve"),
-  OVERLOADED(FailureCode.OVERLOADED, "the group has too much to do"),
+  REPLICA_UNFIT(FailureCode.NO_LEADER, "the replica is missing or has failed"),
+  OVERLOADED(FailureCode.OVERLOADED, "the group is overloaded"),
   WRONG_SHARD(FailureCode.WRONG_SHARD, "the group does not own the key's slot");
 
   private final FailureCode code;

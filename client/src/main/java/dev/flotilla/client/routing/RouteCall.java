@@ -434,14 +434,14 @@ final class RouteCall<A extends GroupAnswer> {
       }
     }
     long took = router.now() - startNanos;
-    FailureCode named = unknown ? FailureCode.TIMEOUT : code;
-    boolean silent =
-        switch (named) {
+    FailureCode finalCode = unknown ? FailureCode.TIMEOUT : code;
+    boolean noAnswer =
+        switch (finalCode) {
           case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;
           default -> false;
         };
     // A large answer or a long poll may outlast its deadline in a healthy group.
-    if (silent && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
+    if (noAnswer && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
       group.breaker.failed(took);
     } else {
       group.breaker.neither();
@@ -451,7 +451,7 @@ final class RouteCall<A extends GroupAnswer> {
             new KvAnswer.Failed(
                 group.id,
                 router.leaders.term(group.id),
-                named,
+                finalCode,
                 unknown ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED,
                 unknown
                     ? "the command was sent but no answer came in time; it may or may not take"

@@ -121,7 +121,7 @@ public final class Router implements KvService, MvccService {
           request,
           route.id,
           FailureCode.OVERLOADED,
-          "too many requests to the group are under way");
+          "too many requests to the group are in flight");
     }
     if (!route.breaker.permits()) {
       route.leave();
@@ -129,7 +129,7 @@ public final class Router implements KvService, MvccService {
           request,
           route.id,
           FailureCode.NO_LEADER,
-          "the group has not answered lately; it is being asked again");
+          "the group has not answered recently; its circuit breaker is open");
     }
     CallerIdentity identity = call.identity();
     boolean own = request.command() && identity == null;
@@ -142,7 +142,7 @@ public final class Router implements KvService, MvccService {
             request,
             route.id,
             FailureCode.OVERLOADED,
-            "too many commands to the group are under way");
+            "too many commands to the group are in flight");
       }
     }
     return new RouteCall<>(this, route, request, identity, own, timeoutNanos(call)).start();

@@ -208,7 +208,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               group,
               term,
               FailureCode.NOT_A_NUMBER,
-              "the key's value is no whole number of 64 bits in decimal");
+              "the key's value is not a decimal 64-bit integer");
       case STATUS_VALUE_TOO_LARGE ->
           Failed.notApplied(
               group,
@@ -274,7 +274,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
 
   private KvAnswer unknownStatus(int group, long term) {
     return Failed.unanswered(
-        group, term, FailureCode.INTERNAL, command(), "the group's answer is of no known kind");
+        group, term, FailureCode.INTERNAL, command(), "the group's answer has an unknown status");
   }
 
   @Override

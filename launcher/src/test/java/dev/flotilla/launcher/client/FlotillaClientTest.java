@@ -182,7 +182,7 @@ class FlotillaClientTest {
                 .connectTimeout(Duration.ofSeconds(2))
                 .connect())
         .isInstanceOf(NotAppliedException.class)
-        .hasMessageContaining(http + ": this is no Flotilla node")
+        .hasMessageContaining(http + ": this is not a Flotilla node")
         // A node does not answer what is no HTTP/2, or ends the connection.
         .hasMessageContaining("http://" + node(1) + ": ");
   }

@@ -33,7 +33,7 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
 
   public ClusterAccess(MetaStore meta) {
     this.meta = meta;
-    this.follower = meta.follow(KEY, this::take);
+    this.follower = meta.follow(KEY, this::adopt);
   }
 
   @Override
@@ -41,10 +41,10 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
     return rules;
   }
 
-  private void take(MetaCopy copy) {
+  private void adopt(MetaCopy copy) {
     Optional<MetaCopy.Entry> entry = Optional.ofNullable(copy.entries().get(KEY));
     if (rules.isKnown() || parse(entry).getEnabled()) {
-      take(entry);
+      adopt(entry);
     } else if (!confirming.getAndSet(true)) {
       confirm();
     }
@@ -58,7 +58,7 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
     if (!closed) {
       var _ =
           meta.get(KEY)
-              .thenAccept(this::take)
+              .thenAccept(this::adopt)
               .exceptionally(failure -> {
                 meta.later(this::confirm);
                 return null;
@@ -66,11 +66,11 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
     }
   }
 
-  private void take(Optional<MetaCopy.Entry> entry) {
-    take(parse(entry), entry.map(MetaCopy.Entry::revision).orElse(0L));
+  private void adopt(Optional<MetaCopy.Entry> entry) {
+    adopt(parse(entry), entry.map(MetaCopy.Entry::revision).orElse(0L));
   }
 
-  private synchronized void take(AccessTable table, long at) {
+  private synchronized void adopt(AccessTable table, long at) {
     if (at > revision) {
       revision = at;
       rules =
@@ -95,7 +95,7 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
                   new MetaTransaction().ifRevision(KEY, seen).put(KEY, next.toByteString()))
               .thenCompose(written -> {
                 if (written.isPresent()) {
-                  take(next, written.getAsLong());
+                  adopt(next, written.getAsLong());
                   return CompletableFuture.completedFuture(next);
                 }
                 return attemptsLeft > 1

@@ -65,7 +65,7 @@ public final class JwtKeys implements AutoCloseable {
       failing = false;
     } catch (IOException e) {
       if (!failing) {
-        LOG.warn("event=jwt-keys-unreadable the earlier keys still hold: {}", e.getMessage());
+        LOG.warn("event=jwt-keys-unreadable keeping the previous keys: {}", e.getMessage());
       }
       failing = true;
     }

@@ -19,13 +19,13 @@ final class KeySet {
   KeySet(Collection<KeyInterval> parts) {
     parts.stream()
         .filter(part -> !part.isEmpty())
-        .map(KeySet::fromTheFirst)
+        .map(KeySet::normaliseStart)
         .sorted()
         .forEach(this::append);
   }
 
   /** Treats the start key {@code \0} as unbounded: keys are never empty, so it is the smallest. */
-  private static KeyInterval fromTheFirst(KeyInterval interval) {
+  private static KeyInterval normaliseStart(KeyInterval interval) {
     return interval.start().equals(KeyInterval.UNBOUNDED)
         ? new KeyInterval(ByteString.EMPTY, interval.end())
         : interval;

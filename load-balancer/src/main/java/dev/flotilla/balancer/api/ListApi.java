@@ -64,7 +64,7 @@ final class ListApi {
             .text("cursor")
             .map(text ->
                 ScanCursor.decode(text)
-                    .orElseThrow(() -> HttpProblem.badRequest("the cursor is none of ours")))
+                    .orElseThrow(() -> HttpProblem.badRequest("the cursor is invalid")))
             .orElse(ByteString.EMPTY);
     return KeyInterval.ofPrefix(ByteString.copyFrom(query.bytes("prefix")))
         .and(new KeyInterval(from, to.isEmpty() ? null : to))

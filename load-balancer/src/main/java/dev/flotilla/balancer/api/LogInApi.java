@@ -27,13 +27,13 @@ final class LogInApi {
 
   List<Route> routes() {
     return List.of(
-        Route.page(PATH, LogInApi::whoIsIt).withLevel(Level.USER),
+        Route.page(PATH, LogInApi::currentUser).withLevel(Level.USER),
         Route.operator("POST", PATH, MAX_BODY_BYTES, this::logIn).withLevel(Level.ANYONE),
         Route.operator("DELETE", PATH, 0, LogInApi::logOut).withLevel(Level.ANYONE));
   }
 
   /** Returns the current user; null when authentication is disabled. */
-  private static WebResponse whoIsIt(WebRequest request) {
+  private static WebResponse currentUser(WebRequest request) {
     Principal principal = request.caller().principal();
     return WebResponse.json(
         200, JsonBody.object().put("user", principal == null ? null : principal.user()));

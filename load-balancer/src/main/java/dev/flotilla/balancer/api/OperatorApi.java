@@ -55,12 +55,12 @@ final class OperatorApi {
     List<GroupView> groups = calls.service.groups();
     List<CompletableFuture<Commit>> commits = new ArrayList<>();
     for (GroupView group : groups) {
-      long beganNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       commits.add(
           request
               .pass()
               .execute(new KvRequest.Probe(group.id()), CallOptions.DEFAULT)
-              .thenApply(answer -> new Commit(answer, System.nanoTime() - beganNanos)));
+              .thenApply(answer -> new Commit(answer, System.nanoTime() - startNanos)));
     }
     boolean healthy = true;
     ArrayNode entries = JsonBody.array();

@@ -40,7 +40,7 @@ final class Preconditions {
     try {
       return new Precondition.RevisionIs(Long.parseUnsignedLong(tag, 1, tag.length() - 1, 10));
     } catch (NumberFormatException e) {
-      throw HttpProblem.refused(412, "PRECONDITION_FAILED", "the ETag is none of ours");
+      throw HttpProblem.refused(412, "PRECONDITION_FAILED", "the ETag is invalid");
     }
   }
 

@@ -50,7 +50,7 @@ final class WatchApi {
         (header == null || header.isEmpty() ? query.text("after") : Optional.of(header))
             .map(text ->
                 WatchPosition.parse(text)
-                    .orElseThrow(() -> HttpProblem.badRequest("the event id is none of ours")));
+                    .orElseThrow(() -> HttpProblem.badRequest("the event id is invalid")));
     KvAnswer.Failed refused = request.pass().decideWatch(range);
     if (refused != null) {
       throw calls.failure(refused);
@@ -74,7 +74,7 @@ final class WatchApi {
     ByteString key = ByteString.copyFrom(query.bytes("key"));
     ByteString prefix = ByteString.copyFrom(query.bytes("prefix"));
     if (!key.isEmpty() && !prefix.isEmpty()) {
-      throw HttpProblem.badRequest("a watch is of a key or of a prefix");
+      throw HttpProblem.badRequest("specify either key or prefix, not both");
     }
     return key.isEmpty() ? KeyInterval.ofPrefix(prefix) : KeyInterval.of(key, ByteString.EMPTY);
   }

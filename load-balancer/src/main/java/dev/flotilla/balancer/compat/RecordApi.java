@@ -73,7 +73,7 @@ public final class RecordApi {
    * @throws HttpProblem when it fails
    */
   private WebResponse append(Pass pass, byte[] record) {
-    if (!enter()) {
+    if (!acquireLock()) {
       throw HttpProblem.overloaded(429, "too many records wait to be appended");
     }
     try {
@@ -92,7 +92,7 @@ public final class RecordApi {
         429, "the next " + MAX_ATTEMPTS + " records were written by others; try again");
   }
 
-  private boolean enter() {
+  private boolean acquireLock() {
     try {
       return lock.tryLock(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
@@ -115,14 +115,14 @@ public final class RecordApi {
           pass, new KvRequest.Put(key(id), record, Precondition.ABSENT, 0), CallOptions.DEFAULT);
     } catch (HttpProblem e) {
       if (e.outcome() == OutcomeCode.NOT_APPLIED) {
-        giveBack(pass, id);
+        releaseNumber(pass, id);
       }
       throw e;
     }
   }
 
   /** Releases a number, unless a later one has been allocated. */
-  private void giveBack(Pass pass, long id) {
+  private void releaseNumber(Pass pass, long id) {
     try {
       add(pass, -1, id - 1, id - 1);
     } catch (HttpProblem e) {

@@ -43,7 +43,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
                 yield executed;
               }
               case KvAnswer.Failed failed -> throw EtcdErrors.ofCommand(failed);
-              case MvccAnswer.Read _ -> throw new IllegalStateException("a command is no query");
+              case MvccAnswer.Read _ -> throw new IllegalStateException("got a query result for a command");
             });
   }
 
@@ -93,7 +93,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
                   throw EtcdErrors.of(read.result().getStatus(), read.result().getMessage());
               case KvAnswer.Failed failed -> throw EtcdErrors.ofQuery(failed);
               case MvccAnswer.Executed _ ->
-                  throw new IllegalStateException("a query is no command");
+                  throw new IllegalStateException("got a command result for a query");
             });
   }
 

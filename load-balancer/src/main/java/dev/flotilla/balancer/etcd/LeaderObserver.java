@@ -71,9 +71,9 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   }
 
   /**
-   * @param led true if the interval is the leader's key, false if it is the election's prefix
+   * @param hasLeader true if the interval is the leader's key, false if it is the election's prefix
    */
-  private void watch(KeyInterval interval, boolean led, long from, MvccAnswer.Read now) {
+  private void watch(KeyInterval interval, boolean hasLeader, long from, MvccAnswer.Read now) {
     Watcher next =
         new Watcher(interval, false, from) {
           @Override
@@ -85,7 +85,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
           protected boolean take(List<Event> events, long upTo) {
             for (Event event : events) {
               long revision = event.getKv().getModRevision();
-              if (!led
+              if (!hasLeader
                   || event.getType() == Event.EventType.DELETE
                   || !call.pass().mayRead(interval)) {
                 stopWatching();

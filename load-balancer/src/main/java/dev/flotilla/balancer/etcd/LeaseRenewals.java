@@ -30,7 +30,7 @@ final class LeaseRenewals {
   private final EtcdStore store;
   private final TaskLoop loop;
   private final Deque<Renewal> waiting = new ArrayDeque<>();
-  private boolean underWay;
+  private boolean inFlight;
   private int attempts;
 
   LeaseRenewals(EtcdStore store, TaskLoop loop) {
@@ -51,10 +51,10 @@ final class LeaseRenewals {
   }
 
   private void send() {
-    if (underWay || waiting.isEmpty()) {
+    if (inFlight || waiting.isEmpty()) {
       return;
     }
-    underWay = true;
+    inFlight = true;
     List<Renewal> batch = new ArrayList<>();
     RenewLeases.Builder renew = RenewLeases.newBuilder();
     while (!waiting.isEmpty() && batch.size() < MAX_RENEWALS) {
@@ -79,7 +79,7 @@ final class LeaseRenewals {
   }
 
   private void sendNext() {
-    underWay = false;
+    inFlight = false;
     send();
   }
 

@@ -48,7 +48,7 @@ final class LockWaiter<A> extends OpenCall<A> {
   private final LockQueues queues;
   private final ByteString name;
   private final ByteString value;
-  private final String expired;
+  private final String expiredMessage;
   private final Function<Turn, A> response;
   private final List<Watcher> watchers = new ArrayList<>();
   private long lease;
@@ -62,7 +62,7 @@ final class LockWaiter<A> extends OpenCall<A> {
   private boolean shared;
 
   /** Whether the last write was retried. Its result may then be stale. */
-  private boolean repeated;
+  private boolean retried;
 
   private boolean waited;
 
@@ -70,7 +70,7 @@ final class LockWaiter<A> extends OpenCall<A> {
    * Must be called from the gRPC service method.
    *
    * @param lease 0 = create a lease
-   * @param expired text of the error when the lease ends while the call waits
+   * @param expiredMessage text of the error when the lease ends while the call waits
    */
   LockWaiter(
       LockQueues queues,
@@ -79,7 +79,7 @@ final class LockWaiter<A> extends OpenCall<A> {
       ByteString name,
       ByteString value,
       long lease,
-      String expired,
+      String expiredMessage,
       Function<Turn, A> response) {
     super(queues.calls, call, client);
     this.queues = queues;
@@ -87,7 +87,7 @@ final class LockWaiter<A> extends OpenCall<A> {
     this.key = QueueRequests.key(name, lease);
     this.value = value;
     this.lease = lease;
-    this.expired = expired;
+    this.expiredMessage = expiredMessage;
     this.response = response;
     loop.execute(() -> {
       queues.calls.add(this);
@@ -97,7 +97,7 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private void start() {
     if (lease != 0 || ended) {
-      enter();
+      enqueue();
       return;
     }
     GrantLease grant = GrantLease.newBuilder().setTtlSeconds(LEASE_SECONDS).build();
@@ -107,14 +107,14 @@ final class LockWaiter<A> extends OpenCall<A> {
           if (error == null) {
             lease = answer.result().getLease();
             key = QueueRequests.key(name, lease);
-            enter();
+            enqueue();
           } else {
             recover(EtcdErrors.statusOf(error), this::start);
           }
         });
   }
 
-  private void enter() {
+  private void enqueue() {
     RequestOp oldest = QueueRequests.range(QueueRequests.oldest(name));
     write(
         QueueRequests.ifCreatedAt(key, 0)
@@ -149,7 +149,7 @@ final class LockWaiter<A> extends OpenCall<A> {
           if (txn.getSucceeded()) {
             wrote(txn, header);
           } else {
-            enter();
+            enqueue();
           }
         });
   }
@@ -166,9 +166,9 @@ final class LockWaiter<A> extends OpenCall<A> {
           if (ended) {
             removeKey();
           } else if (error != null) {
-            recover(EtcdErrors.statusOf(error), this::enter);
-          } else if (queues.session.begin() instanceof CallerIdentity number) {
-            write(txn.build(), number, MAX_ATTEMPTS, then);
+            recover(EtcdErrors.statusOf(error), this::enqueue);
+          } else if (queues.session.begin() instanceof CallerIdentity identity) {
+            write(txn.build(), identity, MAX_ATTEMPTS, then);
           } else {
             loop.retry(() -> write(txn, then)); // too many writes in flight
           }
@@ -181,10 +181,10 @@ final class LockWaiter<A> extends OpenCall<A> {
    */
   private void write(
       TxnRequest txn,
-      CallerIdentity number,
+      CallerIdentity identity,
       int attemptsLeft,
       BiConsumer<TxnResponse, ResponseHeader> then) {
-    CallOptions options = new CallOptions(ended ? 0 : call.options().timeoutNanos(), number);
+    CallOptions options = new CallOptions(ended ? 0 : call.options().timeoutNanos(), identity);
     loop.whenDone(
         store.execute(txn, options),
         (answer, error) -> {
@@ -193,15 +193,15 @@ final class LockWaiter<A> extends OpenCall<A> {
             if (call.needsLeader()) {
               fail(status);
             }
-            loop.after(LockQueues.RETRY_NANOS, () -> write(txn, number, attemptsLeft - 1, then));
+            loop.after(LockQueues.RETRY_NANOS, () -> write(txn, identity, attemptsLeft - 1, then));
             return;
           }
-          queues.session.end(number.seq());
-          repeated = attemptsLeft < MAX_ATTEMPTS;
+          queues.session.end(identity.seq());
+          retried = attemptsLeft < MAX_ATTEMPTS;
           if (error == null) {
             then.accept(answer.result().getTxn(), store.header(answer));
           } else {
-            recover(status, this::enter);
+            recover(status, this::enqueue);
           }
         });
   }
@@ -215,7 +215,7 @@ final class LockWaiter<A> extends OpenCall<A> {
         || (error.getCode() == Status.Code.RESOURCE_EXHAUSTED && waited)) {
       loop.after(LockQueues.RETRY_NANOS, retry);
     } else if (waited && error.getCode() == Status.Code.NOT_FOUND) {
-      fail(Status.UNKNOWN.withDescription(expired));
+      fail(Status.UNKNOWN.withDescription(expiredMessage));
     } else {
       fail(EtcdErrors.ofLock(error.asRuntimeException(), call).getStatus());
     }
@@ -232,7 +232,7 @@ final class LockWaiter<A> extends OpenCall<A> {
   }
 
   private void checkOldest(TxnResponse txn, ResponseHeader header) {
-    if (isOldest(txn) && !repeated) {
+    if (isOldest(txn) && !retried) {
       succeed(header);
     } else {
       findPredecessor();
@@ -269,7 +269,7 @@ final class LockWaiter<A> extends OpenCall<A> {
     waited = true;
     if (own.isEmpty() || own.getFirst().getCreateRevision() != createRevision) {
       writtenAt = 0;
-      enter(); // fails if the lease has expired
+      enqueue(); // fails if the lease has expired
     } else if (before.isEmpty()) {
       succeed(store.header(answer));
     } else {

@@ -60,11 +60,11 @@ final class RangeCall {
     return reading
         .next(reading.pages.first())
         .exceptionallyCompose(error -> {
-          boolean overtaken =
+          boolean compacted =
               reading.header != null
                   && range.getRevision() <= 0
                   && EtcdErrors.statusOf(error).getCode() == Status.Code.OUT_OF_RANGE;
-          return overtaken && attemptsLeft > 1
+          return compacted && attemptsLeft > 1
               ? read(store, call, range, attemptsLeft - 1)
               : CompletableFuture.failedFuture(error);
         });

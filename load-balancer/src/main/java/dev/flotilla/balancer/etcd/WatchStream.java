@@ -50,13 +50,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private long nextId;
 
   /** Whether reading the next request is deferred until the client is ready. */
-  private boolean requestDue;
+  private boolean requestDeferred;
 
   /** Bytes reserved for large messages that the client has not read yet. */
   private int unreadBytes;
 
   /** Whether the process-wide budget for unread messages is exhausted. */
-  private boolean lacksRoom;
+  private boolean budgetExhausted;
 
   /** The revision that all watches must have reached for the next progress message; 0 = none. */
   private long progressRevision;
@@ -94,7 +94,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
     @Override
     protected boolean isReady() {
-      return client.isReady() && !lacksRoom;
+      return client.isReady() && !budgetExhausted;
     }
 
     @Override
@@ -107,7 +107,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
           request.getFiltersCount() == 0 ? events : events.stream().filter(this::wants).toList();
       if (!wanted.isEmpty()) {
         WatchResponse response = response(id, upTo).addAllEvents(wanted).build();
-        if (!holdRoom(response.getSerializedSize())) {
+        if (!reserveMemory(response.getSerializedSize())) {
           return false;
         }
         if (request.getFragment() && response.getSerializedSize() > EtcdStore.MAX_REQUEST_BYTES) {
@@ -115,7 +115,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         } else {
           client.onNext(response);
         }
-        releaseRoom();
+        releaseMemory();
       }
       quiet = false;
       return true;
@@ -164,9 +164,9 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
       case PROGRESS_REQUEST ->
           loop.execute(() -> {
             askProgress();
-            takeNext();
+            requestNext();
           });
-      case REQUESTUNION_NOT_SET -> loop.execute(this::takeNext);
+      case REQUESTUNION_NOT_SET -> loop.execute(this::requestNext);
     }
   }
 
@@ -180,9 +180,9 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   /** Reads the next request once the client can receive the response. */
-  private void takeNext() {
-    requestDue = !client.isReady();
-    if (!requestDue) {
+  private void requestNext() {
+    requestDeferred = !client.isReady();
+    if (!requestDeferred) {
       client.request(1);
     }
   }
@@ -194,7 +194,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         call.pass().holdWatch(bytes(request))
             ? now -> create(request, now)
             : now -> refuse(store.header(now), "too many watches of one caller");
-    loop.execute(() -> withState(answer.andThen(_ -> takeNext())));
+    loop.execute(() -> withState(answer.andThen(_ -> requestNext())));
   }
 
   private static int bytes(WatchCreateRequest request) {
@@ -284,7 +284,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     if (watch != null) {
       cancel(watch, "");
     }
-    takeNext();
+    requestNext();
   }
 
   private void cancel(Watch watch, String reason) {
@@ -306,15 +306,15 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
    * Reserves memory for a large message, because each watcher of a value gets its own copy. On
    * failure the stream's watches pause briefly, then read the events again.
    */
-  private boolean holdRoom(int bytes) {
+  private boolean reserveMemory(int bytes) {
     if (bytes <= SMALL_BYTES) {
       return true;
     }
     int counted = Math.min(bytes, MAX_COUNTED_BYTES);
     if (!unread.tryHold(counted)) {
-      lacksRoom = true;
+      budgetExhausted = true;
       loop.retry(() -> {
-        lacksRoom = false;
+        budgetExhausted = false;
         ready();
       });
       return false;
@@ -323,7 +323,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     return true;
   }
 
-  private void releaseRoom() {
+  private void releaseMemory() {
     if (unreadBytes > 0 && client.isReady()) {
       unread.release(unreadBytes);
       unreadBytes = 0;
@@ -400,9 +400,9 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     if (ended) {
       return;
     }
-    releaseRoom();
-    if (requestDue) {
-      takeNext();
+    releaseMemory();
+    if (requestDeferred) {
+      requestNext();
     }
     List.copyOf(watches.values()).forEach(feed::resume);
   }

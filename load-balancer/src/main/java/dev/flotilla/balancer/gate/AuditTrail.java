@@ -152,8 +152,8 @@ public final class AuditTrail implements AutoCloseable {
       return false;
     }
     ObjectNode event = event("operation", caller.name()).put("text", text);
-    boolean taken = offer(withKeys(event, keys, MAX_KEYS, MAX_KEY_BYTES));
-    return taken || !options.required;
+    boolean queued = offer(withKeys(event, keys, MAX_KEYS, MAX_KEY_BYTES));
+    return queued || !options.required;
   }
 
   /** Whether an administrative action must be refused, because it cannot be logged. */
@@ -186,11 +186,11 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   private boolean offer(ObjectNode event) {
-    boolean taken = lines.offer(JSON.writeValueAsString(event));
-    if (!taken) {
+    boolean queued = lines.offer(JSON.writeValueAsString(event));
+    if (!queued) {
       dropped.increment();
     }
-    return taken;
+    return queued;
   }
 
   private void writeAll() {

@@ -36,7 +36,7 @@ public final class Caller {
   }
 
   /** Whether the caller authenticated with a non-admin certificate. */
-  boolean isByLesserCertificate() {
+  boolean hasNonAdminCertificate() {
     return principal != null
         && principal.credential().isEmpty()
         && !principal.roles().contains(AccessRules.ROOT);

@@ -141,21 +141,21 @@ public final class Gate {
   public boolean permits(Caller caller, Level needed) {
     AccessRules rules = access.rules();
     return rules.isOpen()
-        ? !needed.includes(Level.OPERATE) || !caller.isByLesserCertificate()
+        ? !needed.includes(Level.OPERATE) || !caller.hasNonAdminCertificate()
         : caller.permissions(rules).includes(needed);
   }
 
   /** Checks permissions and the rate limit. Returns the refusal, or null if allowed. */
   KvAnswer.@Nullable Failed authorise(Caller caller, KvRequest request) {
     AccessRules rules = access.rules();
-    boolean noted = audit.wants(request.command());
-    return rules.isOpen() && !noted
+    boolean audited = audit.wants(request.command());
+    return rules.isOpen() && !audited
         ? null
         : authorise(
             caller,
             rules,
-            may -> OperationRules.permits(may, request),
-            noted,
+            granted -> OperationRules.permits(granted, request),
+            audited,
             request.op().text(),
             () -> OperationKeys.of(request));
   }
@@ -163,17 +163,17 @@ public final class Gate {
   KvAnswer.@Nullable Failed authorise(Caller caller, MvccRequest request) {
     AccessRules rules = access.rules();
     // Compaction is an administrative action, so it is always audited.
-    boolean noted =
+    boolean audited =
         request instanceof MvccRequest.Execute write
             ? write.command().hasCompact() || audit.wants(true)
             : audit.wants(false);
-    return rules.isOpen() && !noted
+    return rules.isOpen() && !audited
         ? null
         : authorise(
             caller,
             rules,
-            may -> OperationRules.permits(may, request),
-            noted,
+            granted -> OperationRules.permits(granted, request),
+            audited,
             OperationKeys.name(request),
             () -> OperationKeys.of(request));
   }
@@ -186,33 +186,33 @@ public final class Gate {
       audit.denied(caller, "watch", first);
       return refused(FailureCode.FORBIDDEN, "permission denied");
     }
-    return audit.wants(false) ? note(caller, "watch", first) : null;
+    return audit.wants(false) ? auditOperation(caller, "watch", first) : null;
   }
 
   private KvAnswer.@Nullable Failed authorise(
       Caller caller,
       AccessRules rules,
       Predicate<Permissions> permits,
-      boolean noted,
+      boolean audited,
       String text,
       Supplier<List<ByteString>> keys) {
     if (!rules.isOpen()) {
-      Permissions may = caller.permissions(rules);
-      if (!permits.test(may)) {
+      Permissions granted = caller.permissions(rules);
+      if (!permits.test(granted)) {
         audit.denied(caller, text, keys.get());
         return refused(FailureCode.FORBIDDEN, "permission denied");
       }
-      int perSecond = may.operationsPerSecond();
+      int perSecond = granted.operationsPerSecond();
       if (perSecond > 0 && !caller.usage.rate.tryTake(perSecond, System.nanoTime())) {
         return refused(
             FailureCode.OVERLOADED,
             caller.usage.name + " may execute " + perSecond + " operations a second");
       }
     }
-    return noted ? note(caller, text, keys.get()) : null;
+    return audited ? auditOperation(caller, text, keys.get()) : null;
   }
 
-  private KvAnswer.@Nullable Failed note(Caller caller, String text, List<ByteString> keys) {
+  private KvAnswer.@Nullable Failed auditOperation(Caller caller, String text, List<ByteString> keys) {
     return audit.operation(caller, text, keys)
         ? null
         : refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");

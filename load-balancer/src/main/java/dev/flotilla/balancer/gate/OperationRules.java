@@ -24,24 +24,24 @@ import java.util.List;
 final class OperationRules {
   private OperationRules() {}
 
-  static boolean permits(Permissions may, KvRequest request) {
+  static boolean permits(Permissions granted, KvRequest request) {
     return switch (request) {
-      case KvRequest.Get get -> may.mayRead(key(get.key()));
-      case KvRequest.Put put -> mayChange(may, put.key(), isConditional(put.precondition()));
+      case KvRequest.Get get -> granted.mayRead(key(get.key()));
+      case KvRequest.Put put -> mayChange(granted, put.key(), isConditional(put.precondition()));
       case KvRequest.Delete delete ->
           mayChange(
-              may, delete.key(), delete.returnValue() || isConditional(delete.precondition()));
+              granted, delete.key(), delete.returnValue() || isConditional(delete.precondition()));
       case KvRequest.Touch touch ->
-          mayChange(may, touch.key(), touch.returnValue() || isConditional(touch.precondition()));
-      case KvRequest.Add add -> mayChange(may, add.key(), true);
-      case KvRequest.Scan scan -> may.mayRead(scan.range());
-      case KvRequest.Probe _ -> may.includes(Level.OBSERVE);
+          mayChange(granted, touch.key(), touch.returnValue() || isConditional(touch.precondition()));
+      case KvRequest.Add add -> mayChange(granted, add.key(), true);
+      case KvRequest.Scan scan -> granted.mayRead(scan.range());
+      case KvRequest.Probe _ -> granted.includes(Level.OBSERVE);
     };
   }
 
-  private static boolean mayChange(Permissions may, byte[] key, boolean reads) {
+  private static boolean mayChange(Permissions granted, byte[] key, boolean reads) {
     ByteString name = key(key);
-    return may.mayWrite(name) && (!reads || may.mayRead(name));
+    return granted.mayWrite(name) && (!reads || granted.mayRead(name));
   }
 
   private static boolean isConditional(Precondition precondition) {
@@ -52,44 +52,44 @@ final class OperationRules {
     return UnsafeByteOperations.unsafeWrap(key);
   }
 
-  static boolean permits(Permissions may, MvccRequest request) {
+  static boolean permits(Permissions granted, MvccRequest request) {
     return switch (request) {
-      case MvccRequest.Execute execute -> permits(may, execute.command());
-      case MvccRequest.Read read -> permits(may, read.query());
+      case MvccRequest.Execute execute -> permits(granted, execute.command());
+      case MvccRequest.Read read -> permits(granted, read.query());
     };
   }
 
-  private static boolean permits(Permissions may, Command command) {
+  private static boolean permits(Permissions granted, Command command) {
     return switch (command.getOpCase()) {
-      case TXN -> permits(may, command.getTxn());
-      case COMPACT -> may.includes(Level.OPERATE);
+      case TXN -> permits(granted, command.getTxn());
+      case COMPACT -> granted.includes(Level.OPERATE);
       // A lease's keys must be read from the group, so LeaseRights checks them.
-      case GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> may.includes(Level.USER);
+      case GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> granted.includes(Level.USER);
       case CONFIGURE, TICK, OP_NOT_SET -> false;
     };
   }
 
-  private static boolean permits(Permissions may, Query query) {
+  private static boolean permits(Permissions granted, Query query) {
     return switch (query.getOpCase()) {
-      case RANGE -> mayRead(may, query.getRange().getKey(), query.getRange().getRangeEnd());
-      case TXN -> permits(may, query.getTxn());
+      case RANGE -> mayRead(granted, query.getRange().getKey(), query.getRange().getRangeEnd());
+      case TXN -> permits(granted, query.getTxn());
       // History is read once for all watches; each watch is checked for its own keys.
-      case EVENTS -> may.includes(Level.ADMIN);
-      case LEASE, LEASES, STATE -> may.includes(Level.USER);
+      case EVENTS -> granted.includes(Level.ADMIN);
+      case LEASE, LEASES, STATE -> granted.includes(Level.USER);
       case OP_NOT_SET -> false;
     };
   }
 
   /** Checks both branches, so that a refusal does not reveal the result of the comparison. */
-  private static boolean permits(Permissions may, TxnRequest txn) {
+  private static boolean permits(Permissions granted, TxnRequest txn) {
     for (Compare compare : txn.getCompareList()) {
-      if (!mayRead(may, compare.getKey(), compare.getRangeEnd())) {
+      if (!mayRead(granted, compare.getKey(), compare.getRangeEnd())) {
         return false;
       }
     }
     for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
       for (RequestOp operation : branch) {
-        if (!permits(may, operation)) {
+        if (!permits(granted, operation)) {
           return false;
         }
       }
@@ -97,29 +97,29 @@ final class OperationRules {
     return true;
   }
 
-  private static boolean permits(Permissions may, RequestOp operation) {
+  private static boolean permits(Permissions granted, RequestOp operation) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE ->
           mayRead(
-              may, operation.getRequestRange().getKey(), operation.getRequestRange().getRangeEnd());
-      case REQUEST_PUT -> permits(may, operation.getRequestPut());
-      case REQUEST_DELETE_RANGE -> permits(may, operation.getRequestDeleteRange());
-      case REQUEST_TXN -> permits(may, operation.getRequestTxn());
+              granted, operation.getRequestRange().getKey(), operation.getRequestRange().getRangeEnd());
+      case REQUEST_PUT -> permits(granted, operation.getRequestPut());
+      case REQUEST_DELETE_RANGE -> permits(granted, operation.getRequestDeleteRange());
+      case REQUEST_TXN -> permits(granted, operation.getRequestTxn());
       case REQUEST_NOT_SET -> true; // the group refuses it
     };
   }
 
-  private static boolean permits(Permissions may, PutRequest put) {
+  private static boolean permits(Permissions granted, PutRequest put) {
     boolean reads = put.getPrevKv() || put.getIgnoreValue() || put.getIgnoreLease();
-    return may.mayWrite(put.getKey()) && (!reads || may.mayRead(put.getKey()));
+    return granted.mayWrite(put.getKey()) && (!reads || granted.mayRead(put.getKey()));
   }
 
-  private static boolean permits(Permissions may, DeleteRangeRequest delete) {
+  private static boolean permits(Permissions granted, DeleteRangeRequest delete) {
     KeyInterval keys = KeyInterval.of(delete.getKey(), delete.getRangeEnd());
-    return may.mayWrite(keys) && (!delete.getPrevKv() || may.mayRead(keys));
+    return granted.mayWrite(keys) && (!delete.getPrevKv() || granted.mayRead(keys));
   }
 
-  private static boolean mayRead(Permissions may, ByteString key, ByteString rangeEnd) {
-    return may.mayRead(KeyInterval.of(key, rangeEnd));
+  private static boolean mayRead(Permissions granted, ByteString key, ByteString rangeEnd) {
+    return granted.mayRead(KeyInterval.of(key, rangeEnd));
   }
 }

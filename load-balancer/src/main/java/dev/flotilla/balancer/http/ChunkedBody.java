@@ -23,7 +23,7 @@ public final class ChunkedBody {
   private final AtomicLong unsentBytes = new AtomicLong();
 
   // Guarded by this.
-  private final Queue<HttpContent> early = new ArrayDeque<>();
+  private final Queue<HttpContent> pendingParts = new ArrayDeque<>();
   private @Nullable Channel channel;
 
   private Runnable onReady = () -> {};
@@ -58,7 +58,7 @@ public final class ChunkedBody {
   private synchronized void send(HttpContent part) {
     Channel to = channel;
     if (to == null) {
-      early.add(part);
+      pendingParts.add(part);
       return;
     }
     try {
@@ -79,8 +79,8 @@ public final class ChunkedBody {
     this.onProgress = onProgress;
     this.onEnd = onEnd;
     channel = to;
-    early.forEach(part -> write(to, part));
-    early.clear();
+    pendingParts.forEach(part -> write(to, part));
+    pendingParts.clear();
   }
 
   private void write(Channel to, HttpContent part) {

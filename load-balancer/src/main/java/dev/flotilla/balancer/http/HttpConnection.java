@@ -91,7 +91,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private @Nullable Runnable onHangUp;
 
   private boolean head;
-  private boolean oldVersion;
+  private boolean http10;
   private boolean keepAlive;
 
   /** Whether the current request has been read to its end. */
@@ -190,7 +190,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     received = false;
     deadlineNanos = now() + GRACE_NANOS;
     head = next.method().equals(HttpMethod.HEAD);
-    oldVersion = next.protocolVersion().equals(HttpVersion.HTTP_1_0);
+    http10 = next.protocolVersion().equals(HttpVersion.HTTP_1_0);
     keepAlive = HttpUtil.isKeepAlive(next);
     route = port.routes.unknown();
     try {
@@ -202,12 +202,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       route = port.routes.find(next.method().name(), path);
       port.site.check(next);
       CertificateCheck.check(channel, path, port.gate.access().rules().isOpen());
-      boolean asks = HttpUtil.is100ContinueExpected(next);
-      if (!asks && next.headers().contains(HttpHeaderNames.EXPECT)) {
+      boolean expectsContinue = HttpUtil.is100ContinueExpected(next);
+      if (!expectsContinue && next.headers().contains(HttpHeaderNames.EXPECT)) {
         throw HttpProblem.refused(417, "BAD_REQUEST", "only 100-continue can be expected");
       }
       admit(next, path, query);
-      if (asks) {
+      if (expectsContinue) {
         channel.writeAndFlush(
             new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
       }
@@ -398,19 +398,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     WebResponse.Stream writer = response.stream;
     ChunkedBody chunks = response.chunks;
     if (writer == null && chunks == null) {
-      HttpResponse full = response.toNetty(head, last, oldVersion);
+      HttpResponse full = response.toNetty(head, last, http10);
       deadlineNanos += response.bodyBytes() * NANOS_PER_BYTE;
       channel.writeAndFlush(full).addListener(sent -> sent(sent.isSuccess(), last));
     } else {
-      HttpResponse begin = response.toNetty(head, last || oldVersion || head, oldVersion);
-      ChannelFuture begun = channel.writeAndFlush(begin);
+      HttpResponse begin = response.toNetty(head, last || http10 || head, http10);
+      ChannelFuture headersWritten = channel.writeAndFlush(begin);
       if (head) {
-        begun.addListener(ChannelFutureListener.CLOSE); // also ends the stream
+        headersWritten.addListener(ChannelFutureListener.CLOSE); // also ends the stream
       }
       if (chunks != null) {
-        write(chunks, last || oldVersion);
+        write(chunks, last || http10);
       } else if (writer != null) {
-        write(writer, last || oldVersion);
+        write(writer, last || http10);
       }
     }
   }
@@ -428,11 +428,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         body.writeTo(out);
         out.end().addListener(sent -> sent(sent.isSuccess(), last));
       } catch (IOException e) {
-        log.debug("the caller left before its response was written", e);
+        log.debug("the caller disconnected before its response was written", e);
         onLoop(() -> sent(false, true));
       } catch (RuntimeException e) {
         // The caller sees a truncated response.
-        log.error("a response failed after its beginning", e);
+        log.error("a response failed after its headers were sent", e);
         onLoop(() -> sent(false, true));
       }
     });
@@ -483,8 +483,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     long left = deadlineNanos - now();
-    boolean waitsForUs = state == State.HANDLING || (allSent != null && allSent.getAsBoolean());
-    if (waitsForUs) {
+    boolean waitsForServer = state == State.HANDLING || (allSent != null && allSent.getAsBoolean());
+    if (waitsForServer) {
       scheduleCheck(GRACE_NANOS);
     } else if (left > 0) {
       scheduleCheck(left);

@@ -103,7 +103,7 @@ public final class HttpConnections implements AutoCloseable {
   /** Answers the requests of a new connection, whose pipeline decodes HTTP. */
   void serve(Channel channel) {
     String address = name(channel);
-    if (connections.size() >= MAX_CONNECTIONS || closing || !hasShare(channel, address)) {
+    if (connections.size() >= MAX_CONNECTIONS || closing || !admitAddress(channel, address)) {
       channel.close();
       return;
     }
@@ -115,7 +115,7 @@ public final class HttpConnections implements AutoCloseable {
   }
 
   /** Enforces the per-address limit, so that one caller cannot use up all connections. */
-  private boolean hasShare(Channel channel, String address) {
+  private boolean admitAddress(Channel channel, String address) {
     int count = addresses.merge(address, 1, Integer::sum);
     channel
         .closeFuture()

@@ -156,9 +156,9 @@ public final class WebResponse {
    *
    * @param head whether the request was HEAD, whose response has the headers of GET and no body
    * @param close whether the connection ends after this response
-   * @param oldVersion whether the request was HTTP/1.0, which has no chunks and closes by default
+   * @param http10 whether the request was HTTP/1.0, which has no chunks and closes by default
    */
-  HttpResponse toNetty(boolean head, boolean close, boolean oldVersion) {
+  HttpResponse toNetty(boolean head, boolean close, boolean http10) {
     boolean streamed = stream != null || chunks != null;
     HttpResponseStatus code = HttpResponseStatus.valueOf(status);
     ByteBuf content = body == null || head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body);
@@ -168,12 +168,12 @@ public final class WebResponse {
             : new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, code, content);
     HttpHeaders to = response.headers();
     setHeaders(to);
-    if (streamed && !oldVersion) {
+    if (streamed && !http10) {
       to.set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
     } else if (!streamed && status != 204 && status != 304) {
       to.set(CONTENT_LENGTH, Integer.toString(bodyBytes()));
     }
-    if (close != oldVersion) {
+    if (close != http10) {
       to.set(CONNECTION, close ? HttpHeaderValues.CLOSE : HttpHeaderValues.KEEP_ALIVE);
     }
     return response;

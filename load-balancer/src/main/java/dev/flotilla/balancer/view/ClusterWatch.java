@@ -46,7 +46,7 @@ public final class ClusterWatch implements AutoCloseable {
   private @Nullable Snapshot last;
 
   /** Counts polls. A scheduled poll is skipped if another has started since. */
-  private long looks;
+  private long pollCount;
 
   private boolean closed;
 
@@ -75,7 +75,7 @@ public final class ClusterWatch implements AutoCloseable {
 
   /** Starts polling. */
   public void start() {
-    look();
+    poll();
   }
 
   /** The diagnosis from the last poll; empty before the first. */
@@ -163,7 +163,7 @@ public final class ClusterWatch implements AutoCloseable {
     }
     if (isFirst) {
       var _ = traffic.get(); // starts a new interval
-      look();
+      poll();
     }
     return Optional.of(watcher);
   }
@@ -180,13 +180,13 @@ public final class ClusterWatch implements AutoCloseable {
     }
   }
 
-  private void look() {
-    long look;
+  private void poll() {
+    long pollNumber;
     synchronized (this) {
       if (closed) {
         return;
       }
-      look = ++looks;
+      pollNumber = ++pollCount;
     }
     var _ =
         monitor
@@ -196,7 +196,7 @@ public final class ClusterWatch implements AutoCloseable {
               if (failure != null) {
                 log.error("the dashboard's view of the cluster failed", failure);
               }
-              timer.after(pauseNanos(), () -> lookAfter(look));
+              timer.after(pauseNanos(), () -> pollIfLatest(pollNumber));
             });
   }
 
@@ -204,13 +204,13 @@ public final class ClusterWatch implements AutoCloseable {
     return watchers.isEmpty() ? IDLE_INTERVAL_NANOS : INTERVAL_NANOS;
   }
 
-  private void lookAfter(long look) {
+  private void pollIfLatest(long pollNumber) {
     synchronized (this) {
-      if (look != looks) {
+      if (pollNumber != pollCount) {
         return;
       }
     }
-    look();
+    poll();
   }
 
   private void publish(ClusterView cluster) {

@@ -41,7 +41,7 @@ public final class EventFeed {
   private static final int MAX_READING = 16;
 
   /** Time slice for catch-up work before it yields to other tasks of the loop. */
-  private static final long MAX_TURN_NANOS = 1_000_000L;
+  private static final long TIME_SLICE_NANOS = 1_000_000L;
 
   private static final KeyInterval EVERYTHING = KeyInterval.ofPrefix(ByteString.EMPTY);
 
@@ -81,7 +81,7 @@ public final class EventFeed {
   private boolean upToDate;
 
   /** Events of a revision that fills more than one page. */
-  private List<Event> begun = new ArrayList<>();
+  private List<Event> partialRevision = new ArrayList<>();
 
   /** Whether the current read includes previous values. */
   private boolean withPrevious;
@@ -129,7 +129,7 @@ public final class EventFeed {
   public void add(Watcher watcher, MvccAnswer.Read now) {
     if (watchers == 0 && !reading) {
       position = EventPage.newBuilder().setNextRevision(now.result().getRevision() + 1).build();
-      begun = new ArrayList<>();
+      partialRevision = new ArrayList<>();
       index = now.index();
       upToDate = true;
       scope = null;
@@ -140,7 +140,7 @@ public final class EventFeed {
     watchersOfPrevious += watcher.previous ? 1 : 0;
     long oldest = Math.max(1, now.result().getCompactRevision());
     if (watcher.next < oldest) {
-      loop.execute(() -> lose(watcher, oldest));
+      loop.execute(() -> cancelCompacted(watcher, oldest));
     } else {
       resume(watcher);
       read();
@@ -218,7 +218,7 @@ public final class EventFeed {
       readScope = scope == null ? EVERYTHING : scope;
     }
     long startNanos = loop.nanoTime();
-    ask(
+    send(
         eventsOf(readScope, position.getNextRevision(), position.getNextOffset(), withPrevious),
         upToDate ? index + 1 : index,
         answer -> {
@@ -239,7 +239,7 @@ public final class EventFeed {
     index = Math.max(index, answer.index());
     term = Math.max(term, answer.term());
     if (result.getStatus() == Status.STATUS_COMPACTED) {
-      loseHistory(result.getCompactRevision());
+      skipCompactedHistory(result.getCompactRevision());
       return;
     }
     EventPage page = result.getEvents();
@@ -247,10 +247,10 @@ public final class EventFeed {
     // Advanced before any callback, so that a watcher added by one catches up on these events.
     position = page.toBuilder().clearEvents().build();
     upToDate = page.getNextRevision() > result.getRevision();
-    begun.addAll(page.getEventsList());
+    partialRevision.addAll(page.getEventsList());
     if (page.getNextOffset() == 0) {
-      List<Event> events = begun;
-      begun = new ArrayList<>();
+      List<Event> events = partialRevision;
+      partialRevision = new ArrayList<>();
       recent.add(from, nextRevision(), events, withPrevious, readScope);
       pauseOutsideScope(from);
       distribute(events, from, withPrevious);
@@ -294,21 +294,21 @@ public final class EventFeed {
   }
 
   /** Skips compacted history and cancels the watchers that lost events. */
-  private void loseHistory(long compactRevision) {
-    List<Watcher> losers = new ArrayList<>();
+  private void skipCompactedHistory(long compactRevision) {
+    List<Watcher> compactedWatchers = new ArrayList<>();
     live.forEach(set ->
         set.watchers.forEach(watcher -> {
           if (Math.max(watcher.next, nextRevision()) < compactRevision) {
-            losers.add(watcher);
+            compactedWatchers.add(watcher);
           }
         }));
     position = EventPage.newBuilder().setNextRevision(compactRevision).build();
-    begun = new ArrayList<>();
+    partialRevision = new ArrayList<>();
     upToDate = false;
-    losers.forEach(watcher -> lose(watcher, compactRevision));
+    compactedWatchers.forEach(watcher -> cancelCompacted(watcher, compactRevision));
   }
 
-  private void lose(Watcher watcher, long compactRevision) {
+  private void cancelCompacted(Watcher watcher, long compactRevision) {
     if (watcher.state != Watcher.State.GONE) {
       remove(watcher);
       watcher.compacted(compactRevision);
@@ -336,7 +336,7 @@ public final class EventFeed {
       for (Watcher watcher : List.copyOf(set.watchers)) {
         if (watcher.state == Watcher.State.LIVE) {
           boolean complete = previous || !watcher.previous;
-          give(watcher, watcher.previous ? full : plain, from, complete);
+          deliverOrPause(watcher, watcher.previous ? full : plain, from, complete);
         }
       }
     }
@@ -346,7 +346,7 @@ public final class EventFeed {
     return events.stream().map(event -> event.toBuilder().clearPrevKv().build()).toList();
   }
 
-  private void give(Watcher watcher, List<Event> events, long from, boolean complete) {
+  private void deliverOrPause(Watcher watcher, List<Event> events, long from, boolean complete) {
     List<Event> unseen = events;
     if (events.getFirst().getKv().getModRevision() < watcher.next) {
       unseen =
@@ -409,7 +409,7 @@ public final class EventFeed {
     long startNanos = loop.nanoTime();
     while (readers < MAX_READING
         && !behind.isEmpty()
-        && loop.nanoTime() - startNanos < MAX_TURN_NANOS) {
+        && loop.nanoTime() - startNanos < TIME_SLICE_NANOS) {
       Watcher watcher = behind.remove();
       if (watcher.state == Watcher.State.QUEUED) {
         if (watcher.next >= nextRevision()) {
@@ -430,22 +430,22 @@ public final class EventFeed {
     if (missed == null) {
       watcher.state = Watcher.State.READING;
       readers++;
-      readAlone(watcher, watcher.next, 0, new ArrayList<>());
+      readForCatchUp(watcher, watcher.next, 0, new ArrayList<>());
     } else {
       watcher.state = Watcher.State.PAUSED;
       finishReading(watcher, missed.events(), missed.next());
     }
   }
 
-  private void readAlone(Watcher watcher, long revision, int offset, List<Event> events) {
-    ask(
+  private void readForCatchUp(Watcher watcher, long revision, int offset, List<Event> events) {
+    send(
         eventsOf(watcher.interval, revision, offset, watcher.previous),
         index,
         answer -> {
           EventPage page = answer == null ? null : answer.result().getEvents();
           if (page != null && page.getNextOffset() != 0 && watcher.state == Watcher.State.READING) {
             events.addAll(page.getEventsList());
-            readAlone(watcher, page.getNextRevision(), page.getNextOffset(), events);
+            readForCatchUp(watcher, page.getNextRevision(), page.getNextOffset(), events);
             return;
           }
           readers--;
@@ -454,7 +454,7 @@ public final class EventFeed {
             if (page == null) {
               loop.retry(() -> resume(watcher));
             } else if (answer.result().getStatus() == Status.STATUS_COMPACTED) {
-              lose(watcher, answer.result().getCompactRevision());
+              cancelCompacted(watcher, answer.result().getCompactRevision());
             } else {
               events.addAll(page.getEventsList());
               finishReading(watcher, events, page.getNextRevision());
@@ -481,7 +481,7 @@ public final class EventFeed {
    * @param minIndex log index that the answering replica has applied
    * @param then gets the answer, or null when there was none, on the loop
    */
-  private void ask(Query query, long minIndex, Consumer<MvccAnswer.@Nullable Read> then) {
+  private void send(Query query, long minIndex, Consumer<MvccAnswer.@Nullable Read> then) {
     MvccRequest request = new MvccRequest.Read(group, query, Consistency.STALE, minIndex, true);
     loop.whenDone(
         service.execute(request, CallOptions.DEFAULT),

@@ -21,13 +21,13 @@ final class IntervalIndex<V> {
     @Nullable Node<V> right;
 
     /** The largest end key in this subtree; null = unbounded. */
-    @Nullable ByteString lastEnd;
+    @Nullable ByteString maxEnd;
 
     Node(KeyInterval interval, V value, int priority) {
       this.interval = interval;
       this.value = value;
       this.priority = priority;
-      this.lastEnd = interval.end();
+      this.maxEnd = interval.end();
     }
   }
 
@@ -116,8 +116,8 @@ final class IntervalIndex<V> {
 
   private static <V> Node<V> update(Node<V> node) {
     ByteString end = node.interval.end();
-    end = node.left == null ? end : later(end, node.left.lastEnd);
-    node.lastEnd = node.right == null ? end : later(end, node.right.lastEnd);
+    end = node.left == null ? end : later(end, node.left.maxEnd);
+    node.maxEnd = node.right == null ? end : later(end, node.right.maxEnd);
     return node;
   }
 
@@ -144,7 +144,7 @@ final class IntervalIndex<V> {
 
   private static <V> void find(@Nullable Node<V> node, ByteString key, Consumer<V> action) {
     if (node == null
-        || (node.lastEnd != null && RangeOrder.BYTES.compare(key, node.lastEnd) >= 0)) {
+        || (node.maxEnd != null && RangeOrder.BYTES.compare(key, node.maxEnd) >= 0)) {
       return;
     }
     find(node.left, key, action);

@@ -52,7 +52,7 @@ public final class KeyWatch {
   private final KeyInterval range;
   private final Listener listener;
   private final Map<Integer, Long> positions = new TreeMap<>();
-  private final Map<Integer, Part> watchers = new HashMap<>();
+  private final Map<Integer, GroupWatcher> watchers = new HashMap<>();
   private boolean closed;
 
   KeyWatch(KeyFeeds feeds, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
@@ -62,10 +62,10 @@ public final class KeyWatch {
     from.ifPresent(position -> positions.putAll(position.entries()));
   }
 
-  private final class Part extends Watcher {
+  private final class GroupWatcher extends Watcher {
     private final int group;
 
-    Part(int group, long next) {
+    GroupWatcher(int group, long next) {
       super(range, false, next);
       this.group = group;
     }
@@ -132,7 +132,7 @@ public final class KeyWatch {
 
   private void join(int group, MvccAnswer.Read now, boolean missed) {
     long next = positions.computeIfAbsent(group, _ -> now.result().getRevision() + 1);
-    Part watcher = new Part(group, next);
+    GroupWatcher watcher = new GroupWatcher(group, next);
     watchers.put(group, watcher);
     if (missed) {
       listener.missed(position());

@@ -22,7 +22,7 @@ final class RecentEvents {
   private static final int MAX_BATCHES = 1_000;
 
   /** Limit per delivery, because clients limit message sizes. A single batch may exceed it. */
-  private static final int MAX_TAKEN_BYTES = 1 << 20;
+  private static final int MAX_DELIVERY_BYTES = 1 << 20;
 
   /**
    * @param from the revision after the previous batch
@@ -78,7 +78,7 @@ final class RecentEvents {
       missedBytes += wanted.stream().mapToLong(Event::getSerializedSize).sum();
       if ((watcher.previous && !batch.previous)
           || !batch.scope.covers(watcher.interval)
-          || (!missed.isEmpty() && missedBytes > MAX_TAKEN_BYTES)) {
+          || (!missed.isEmpty() && missedBytes > MAX_DELIVERY_BYTES)) {
         break;
       }
       missed.addAll(wanted);

@@ -8,22 +8,22 @@ const FAULT = {
   kill: {
     verb: 'Kill',
     text: (node) => `The process of ${node} ends at once, as with kill -9.`,
-    takesAway: true,
+    stopsNode: true,
   },
   pause: {
     verb: 'Pause',
     text: (node) => `The process of ${node} stops answering until it is resumed.`,
-    takesAway: true,
+    stopsNode: true,
   },
   resume: {
     verb: 'Resume',
     text: (node) => `The process of ${node} continues.`,
-    takesAway: false,
+    stopsNode: false,
   },
   restart: {
     verb: 'Restart',
     text: (node) => `The process of ${node} starts again. If it runs, it transfers its leaderships and ends first.`,
-    takesAway: true,
+    stopsNode: true,
   },
 };
 
@@ -35,10 +35,10 @@ export function faultLines(action, node, snapshot, isLive) {
   const lines = [fault.text(node)];
   const groups = snapshot.groups.filter((g) => g.members.some((m) => m.node === node));
   const led = groups.filter((g) => g.leader === node).map((g) => g.name);
-  if (fault.takesAway && led.length > 0) {
+  if (fault.stopsNode && led.length > 0) {
     lines.push(`${node} leads ${led.join(', ')}: another member must be elected.`);
   }
-  const stakes = fault.takesAway ? quorumsAtStake(snapshot, node) : [];
+  const stakes = fault.stopsNode ? quorumsAtStake(snapshot, node) : [];
   if (stakes.length > 0) {
     lines.push(`This breaks a quorum: ${stakes.join('; ')}.`);
   }
@@ -66,14 +66,14 @@ export class Actions {
     }
     const lines = [`${group.leader} transfers leadership to its most up-to-date follower. Writes pause for a moment.`];
     const title = `Step down the leader of ${groupName}?`;
-    await this.#afterAsking(
+    await this.#confirmAndRun(
       { title, lines: this.#isLive() ? lines : [...lines, OLD], verb: 'Step down', danger: false },
       `step down ${groupName}`,
       async () => {
         const answer = await post('/api/step-down', { group: groupName });
-        const told = typeof answer.message === 'string' ? answer.message : '';
+        const message = typeof answer.message === 'string' ? answer.message : '';
         const leads = typeof answer.leader === 'string' ? `${answer.leader} leads ${groupName}` : '';
-        const text = told || leads || `${groupName}: ${answer.done === true ? 'done' : 'not done'}`;
+        const text = message || leads || `${groupName}: ${answer.done === true ? 'done' : 'not done'}`;
         toast(text, answer.done === true ? 'ok' : 'warn');
       },
     );
@@ -86,8 +86,8 @@ export class Actions {
     }
     const { verb } = FAULT[action];
     const lines = faultLines(action, node, snapshot, this.#isLive());
-    await this.#afterAsking(
-      { title: `${verb} ${node}?`, lines, verb, danger: FAULT[action].takesAway },
+    await this.#confirmAndRun(
+      { title: `${verb} ${node}?`, lines, verb, danger: FAULT[action].stopsNode },
       `${action} ${node}`,
       async () => {
         const answer = await post('/api/chaos', { action, node });
@@ -96,7 +96,7 @@ export class Actions {
     );
   }
 
-  async #afterAsking(question, name, act) {
+  async #confirmAndRun(question, name, act) {
     if (this.#running.has(name)) {
       toast(`${name}: still in progress.`, 'warn');
       return;

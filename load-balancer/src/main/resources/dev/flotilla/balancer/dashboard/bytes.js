@@ -48,10 +48,10 @@ export function fromBase64(text) {
   }
 }
 
-/** A hex dump of up to `most` bytes, 16 per line: offset, hex, printable ASCII. */
-export function hexDump(bytes, most) {
+/** A hex dump of up to `limit` bytes, 16 per line: offset, hex, printable ASCII. */
+export function hexDump(bytes, limit) {
   const lines = [];
-  const end = Math.min(bytes.length, most);
+  const end = Math.min(bytes.length, limit);
   for (let from = 0; from < end; from += 16) {
     const part = bytes.subarray(from, Math.min(from + 16, end));
     const digits = Array.from(part, hex).join(' ').padEnd(47);

@@ -2,7 +2,7 @@
 
 import { byId, h, icon, setText } from './dom.js';
 
-const MOST_TOASTS = 4;
+const MAX_TOASTS = 4;
 const TOAST_MILLIS = 8_000;
 
 /**
@@ -48,7 +48,7 @@ export function toast(text, level = 'ok') {
     close,
   );
   box.append(root);
-  while (box.children.length > MOST_TOASTS) {
+  while (box.children.length > MAX_TOASTS) {
     box.firstElementChild.remove();
   }
   if (level === 'ok') {

@@ -125,6 +125,6 @@ export function reconcile(parent, items, keyOf, create) {
 }
 
 /** Whether the user prefers reduced motion. */
-export function calm() {
+export function prefersReducedMotion() {
   return matchMedia('(prefers-reduced-motion: reduce)').matches;
 }

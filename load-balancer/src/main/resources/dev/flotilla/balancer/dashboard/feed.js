@@ -3,7 +3,7 @@
 import { byId, h, icon, setAttr, setText, show } from './dom.js';
 import { dateAndClock, isoInstant, when } from './format.js';
 
-export const MOST_EVENTS = 200;
+export const MAX_EVENTS = 200;
 
 const SEVERITY = {
   info: { word: 'info', icon: 'info' },
@@ -11,7 +11,7 @@ const SEVERITY = {
   bad: { word: 'bad', icon: 'bad' },
 };
 
-const MOST_TEXT = 500;
+const MAX_TEXT = 500;
 
 /** Fills in an event's missing fields; null if it has no text. Pure. */
 export function feedEvent(raw) {
@@ -29,7 +29,7 @@ export function feedEvent(raw) {
     severity: Object.hasOwn(SEVERITY, raw.severity) ? raw.severity : 'info',
     group,
     node,
-    text: raw.text.slice(0, MOST_TEXT),
+    text: raw.text.slice(0, MAX_TEXT),
   };
 }
 
@@ -42,8 +42,8 @@ export class FeedLog {
   events = [];
   #keys = new Set();
 
-  constructor(most = MOST_EVENTS) {
-    this.most = most;
+  constructor(limit = MAX_EVENTS) {
+    this.limit = limit;
   }
 
   /**
@@ -59,12 +59,12 @@ export class FeedLog {
     while (at < this.events.length && this.events[at].at > event.at) {
       at++;
     }
-    if (at >= this.most) {
+    if (at >= this.limit) {
       return -1;
     }
     this.events.splice(at, 0, event);
     this.#keys.add(event.key);
-    while (this.events.length > this.most) {
+    while (this.events.length > this.limit) {
       this.#keys.delete(this.events.pop().key);
     }
     return at;
@@ -92,7 +92,7 @@ export class FeedView {
     const event = feedEvent(raw);
     if (event !== null) {
       this.#waiting.push(event);
-      if (this.#waiting.length > MOST_EVENTS) {
+      if (this.#waiting.length > MAX_EVENTS) {
         this.#waiting.shift();
       }
     }

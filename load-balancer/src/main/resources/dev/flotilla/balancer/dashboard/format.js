@@ -150,10 +150,10 @@ export function count(value, noun) {
   return `${integer(value)} ${noun}${value === 1 ? '' : 's'}`;
 }
 
-/** a, b and c; beyond `most` names: a, b and 5 more. */
-export function list(names, most = 4) {
-  if (names.length > most) {
-    return `${names.slice(0, most - 1).join(', ')} and ${names.length - most + 1} more`;
+/** a, b and c; beyond `limit` names: a, b and 5 more. */
+export function list(names, limit = 4) {
+  if (names.length > limit) {
+    return `${names.slice(0, limit - 1).join(', ')} and ${names.length - limit + 1} more`;
   }
   return names.join(', ');
 }

@@ -1,6 +1,6 @@
 // The cards, one per group. With many groups: a filter, pages, and collapsible tables.
 
-import { byId, calm, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
+import { byId, prefersReducedMotion, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
 import { integer, NONE, percent, rate, size } from './format.js';
 import { memberTable } from './members.js';
 import { levelOf } from './state.js';
@@ -83,7 +83,7 @@ export class GroupsView {
     this.#draw();
     const card = this.#cards.querySelector(`[data-group="${CSS.escape(name)}"]`);
     card?.querySelector('h3')?.focus({ preventScroll: true });
-    card?.scrollIntoView({ block: 'nearest', behavior: calm() ? 'auto' : 'smooth' });
+    card?.scrollIntoView({ block: 'nearest', behavior: prefersReducedMotion() ? 'auto' : 'smooth' });
     return card !== null;
   }
 

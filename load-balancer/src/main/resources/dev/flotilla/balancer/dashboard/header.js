@@ -24,7 +24,7 @@ export class HeaderView {
   #verdict = byId('verdict');
   #verdictIcon = byId('verdict').querySelector('svg');
   #oldTags = [...document.querySelectorAll('.old-tag')];
-  #said = '';
+  #lastAnnouncement = '';
 
   /** Draws connection state and health. Also called without new data, to update elapsed times. */
   update(snapshot, connection, now) {
@@ -54,8 +54,8 @@ export class HeaderView {
   #say(state, verdict) {
     const old = state === 'stale' || state === 'reconnecting';
     const words = old ? `The data is old: the event stream is ${state}. ${verdict}` : verdict;
-    if (state !== 'connecting' && words !== this.#said) {
-      this.#said = words;
+    if (state !== 'connecting' && words !== this.#lastAnnouncement) {
+      this.#lastAnnouncement = words;
       announce(words);
     }
   }

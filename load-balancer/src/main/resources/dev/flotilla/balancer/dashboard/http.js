@@ -4,7 +4,7 @@
 const TIMEOUT_MILLIS = 15_000;
 
 /** Larger bodies are not parsed as problem documents. */
-const MOST_PROBLEM_CHARS = 20_000;
+const MAX_PROBLEM_CHARS = 20_000;
 
 /** A failed request. */
 export class Failure extends Error {
@@ -64,7 +64,7 @@ export function describe(failure) {
 
 /** A failure from a problem document, or from an answer that has none. */
 export function failureFrom(status, contentType, body, revision, writes) {
-  if (contentType.includes('problem+json') && body.length <= MOST_PROBLEM_CHARS) {
+  if (contentType.includes('problem+json') && body.length <= MAX_PROBLEM_CHARS) {
     try {
       const problem = JSON.parse(body);
       const detail = problem.detail || problem.title;
@@ -73,7 +73,7 @@ export function failureFrom(status, contentType, body, revision, writes) {
           status,
           code: typeof problem.code === 'string' ? problem.code : null,
           detail,
-          outcome: typeof problem.outcome === 'string' ? problem.outcome : unsaid(writes),
+          outcome: typeof problem.outcome === 'string' ? problem.outcome : defaultOutcome(writes),
           retryable: problem.retryable === true,
           revision,
           group: typeof problem.group === 'string' ? problem.group : null,
@@ -86,12 +86,12 @@ export function failureFrom(status, contentType, body, revision, writes) {
   return new Failure({
     status,
     detail: 'the answer gives no reason',
-    outcome: unsaid(writes),
+    outcome: defaultOutcome(writes),
     revision,
   });
 }
 
-function unsaid(writes) {
+function defaultOutcome(writes) {
   return writes ? 'unknown' : null;
 }
 
@@ -145,7 +145,7 @@ export async function send(method, path, { headers = {}, body = null, signal = n
       detail: limit.signal.aborted
         ? `no answer within ${TIMEOUT_MILLIS / 1000} s`
         : 'the balancer cannot be reached',
-      outcome: unsaid(writes),
+      outcome: defaultOutcome(writes),
       retryable: true,
     });
   } finally {
@@ -168,7 +168,7 @@ export async function json(method, path, options) {
   throw new Failure({
     status: answer.status,
     detail: 'the answer is not a JSON object',
-    outcome: unsaid(method !== 'GET'),
+    outcome: defaultOutcome(method !== 'GET'),
   });
 }
 

@@ -9,7 +9,7 @@ import { list } from './kv.js';
 const PAGE_SIZE = 50;
 
 /** Maximum number of pages remembered for the back button. */
-const MOST_BACK = 200;
+const MAX_BACK = 200;
 
 export class KeyList {
   #prefix = byId('prefix-input');
@@ -21,7 +21,7 @@ export class KeyList {
   #before = [];
   #cursor = null;
   #next = null;
-  #turn = 0;
+  #generation = 0;
 
   /** @param onOpen called with a key's bytes */
   constructor(onOpen) {
@@ -42,7 +42,7 @@ export class KeyList {
     });
     byId('list-next').addEventListener('click', () => {
       if (this.#next !== null) {
-        this.#load(this.#next, [...this.#before, this.#cursor].slice(-MOST_BACK));
+        this.#load(this.#next, [...this.#before, this.#cursor].slice(-MAX_BACK));
       }
     });
   }
@@ -53,11 +53,11 @@ export class KeyList {
   }
 
   async #load(cursor, before) {
-    const turn = ++this.#turn;
+    const generation = ++this.#generation;
     this.#items.setAttribute('aria-busy', 'true');
     try {
       const page = await list(this.#listed, cursor, PAGE_SIZE);
-      if (turn !== this.#turn) {
+      if (generation !== this.#generation) {
         return;
       }
       this.#cursor = cursor;
@@ -65,12 +65,12 @@ export class KeyList {
       this.#next = page.cursor;
       this.#draw(page.keys);
     } catch (error) {
-      if (turn === this.#turn) {
+      if (generation === this.#generation) {
         const why = error instanceof Failure ? describe(error) : String(error.message);
         setText(this.#note, `Cannot list the keys. ${why}`);
       }
     } finally {
-      if (turn === this.#turn) {
+      if (generation === this.#generation) {
         this.#items.removeAttribute('aria-busy');
       }
     }

@@ -140,7 +140,7 @@ export class KeyPanel {
     const losesTtl = found && loaded.expiresAt !== null;
     setText(
       byId('key-ttl-note'),
-      losesTtl ? 'Saving without a TTL makes the key stay.' : 'Empty: the key stays until deleted.',
+      losesTtl ? 'Saving without a TTL removes the expiry.' : 'Empty: the key stays until deleted.',
     );
     setAttr(byId('key-save'), 'aria-disabled', readOnly || writing ? 'true' : null);
     setAttr(byId('key-delete'), 'aria-disabled', writing ? 'true' : null);

@@ -33,10 +33,10 @@ export class KeyEditor {
   /** The entry as last read or written; null = not loaded. */
   #loaded = null;
   /** Incremented to discard the responses of earlier reads. */
-  #turn = 0;
+  #generation = 0;
   #writing = false;
   /** Whether a write of this key had an unknown outcome since it was read. */
-  #doubt = false;
+  #outcomeUnknown = false;
 
   constructor() {
     this.#draw();
@@ -89,12 +89,12 @@ export class KeyEditor {
     if (!(await ask({ title: `Delete ${keyLabel(key)}?`, lines, verb: 'Delete' }))) {
       return;
     }
-    await this.#begun(key, 'Not deleted', async (isShown) => {
+    await this.#runWrite(key, 'Not deleted', async (isShown) => {
       const group = this.#loaded?.group ?? null;
       const wasThere = await remove(key, { etag });
       if (isShown()) {
         this.#panel.value = '';
-        this.#took(key, { found: false, group, readAt: Date.now() });
+        this.#showLoaded(key, { found: false, group, readAt: Date.now() });
       }
       const word = wasThere ? 'Deleted' : 'Nothing to delete, the key is absent:';
       return `${word} ${keyLabel(key)} at ${clock(Date.now())}.`;
@@ -119,9 +119,9 @@ export class KeyEditor {
   }
 
   #forget() {
-    this.#turn++;
+    this.#generation++;
     this.#loaded = null;
-    this.#doubt = false;
+    this.#outcomeUnknown = false;
     this.#panel.offer(null);
     this.#panel.keepDraft(null);
     this.#panel.tell('');
@@ -161,22 +161,22 @@ export class KeyEditor {
     if (this.#lacksKey(key)) {
       return;
     }
-    const turn = ++this.#turn;
+    const generation = ++this.#generation;
     this.#panel.tell('Reading…');
     try {
       const answer = await get(key);
-      if (turn === this.#turn) {
-        this.#took(key, answer);
+      if (generation === this.#generation) {
+        this.#showLoaded(key, answer);
       }
     } catch (error) {
-      if (turn === this.#turn) {
+      if (generation === this.#generation) {
         this.#panel.tell(`Not read. ${why(error)}`, 'bad');
       }
     }
   }
 
   /** Shows the result of a read. */
-  #took(key, answer) {
+  #showLoaded(key, answer) {
     const look = answer.found ? valueLook(answer.value) : valueLook(new Uint8Array());
     this.#panel.value = look.text;
     if (look.editable && this.#panel.value !== look.text) {
@@ -194,7 +194,7 @@ export class KeyEditor {
       bytes: answer.found ? answer.value.length : 0,
       ...look,
     };
-    this.#doubt = false;
+    this.#outcomeUnknown = false;
     this.#panel.ttl = '';
     this.#panel.offer(null);
     const at = clock(answer.readAt);
@@ -215,7 +215,7 @@ export class KeyEditor {
     const text = this.#panel.value;
     const eol = this.#loaded?.eol ?? '\n';
     const bytes = utf8(fromTextarea(text, eol));
-    await this.#begun(key, 'Not saved', async (isShown) => {
+    await this.#runWrite(key, 'Not saved', async (isShown) => {
       const answer = await put(key, bytes, condition, ttl);
       const revision = revisionIn(answer.etag);
       if (isShown()) {
@@ -232,7 +232,7 @@ export class KeyEditor {
           editable: true,
           note: '',
         };
-        this.#doubt = false;
+        this.#outcomeUnknown = false;
         this.#panel.ttl = '';
         this.#panel.offer(null);
         this.#panel.keepDraft(null);
@@ -259,10 +259,10 @@ export class KeyEditor {
    *
    * @param act gets a function that says whether the key is still the one shown; returns a sentence
    */
-  async #begun(key, failedWord, act) {
+  async #runWrite(key, failedWord, act) {
     const id = hexOf(key);
     const isShown = () => hexOf(this.#key()) === id;
-    this.#turn++;
+    this.#generation++;
     this.#writing = true;
     this.#panel.tell('Waiting for the answer…');
     this.#draw();
@@ -279,13 +279,13 @@ export class KeyEditor {
   #failed(error, failedWord, key, isShown) {
     if (error instanceof Failure && error.status === 412 && isShown) {
       const isGone = error.revision === null || error.revision === '0';
-      this.#panel.tell(conflictSentence(this.#loaded, error, this.#doubt), 'bad');
-      this.#panel.offer(isGone ? 'Load what is there' : 'Load the new value');
+      this.#panel.tell(conflictSentence(this.#loaded, error, this.#outcomeUnknown), 'bad');
+      this.#panel.offer(isGone ? 'Load the current state' : 'Load the new value');
       return;
     }
     const isUnknown = error instanceof Failure && error.outcome === 'unknown';
-    this.#doubt = this.#doubt || (isUnknown && isShown);
-    const what = isUnknown ? 'Not known whether it was done' : failedWord;
+    this.#outcomeUnknown = this.#outcomeUnknown || (isUnknown && isShown);
+    const what = isUnknown ? 'Outcome unknown' : failedWord;
     this.#panel.tell(`${keyLabel(key)}: ${what}. ${why(error)}`, 'bad');
   }
 

@@ -14,7 +14,7 @@ export class LocateView {
   #members = byId('locate-members');
   #open = byId('locate-open');
   #timer = 0;
-  #asking = null;
+  #pendingRequest = null;
   #found = null;
   #epoch = null;
 
@@ -39,23 +39,23 @@ export class LocateView {
 
   async #ask() {
     clearTimeout(this.#timer);
-    this.#asking?.abort();
-    this.#asking = null;
+    this.#pendingRequest?.abort();
+    this.#pendingRequest = null;
     const key = this.#input.value;
     if (key === '') {
       this.#forget('');
       return;
     }
     const asking = new AbortController();
-    this.#asking = asking;
+    this.#pendingRequest = asking;
     try {
       const path = `/api/locate?key=${percentEncoded(utf8(key))}`;
       const answer = await json('GET', path, { signal: asking.signal });
-      if (this.#asking === asking) {
+      if (this.#pendingRequest === asking) {
         this.#show(key, answer);
       }
     } catch (error) {
-      if (this.#asking === asking) {
+      if (this.#pendingRequest === asking) {
         const why = error instanceof Failure ? describe(error) : String(error.message);
         this.#forget(`Not known where ${keyLabel(utf8(key))} lives. ${why}`);
       }

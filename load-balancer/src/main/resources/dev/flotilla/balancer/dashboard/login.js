@@ -10,7 +10,7 @@ dialog.setAttribute('aria-labelledby', 'log-in-title');
 dialog.innerHTML = `
   <form method="dialog">
     <h2 id="log-in-title">Log in</h2>
-    <p>This cluster wants to know who you are.</p>
+    <p>This cluster requires authentication.</p>
     <label>Token <input id="log-in-token" type="password" autocomplete="current-password" required></label>
     <p id="log-in-problem" role="alert"></p>
     <div class="line end"><button>Log in</button></div>
@@ -40,7 +40,7 @@ async function logIn(event) {
       return;
     }
     problem.textContent =
-      response.status === 401 ? 'Nobody has this token.' : `The answer was HTTP ${response.status}.`;
+      response.status === 401 ? 'Unknown token.' : `The answer was HTTP ${response.status}.`;
   } catch {
     problem.textContent = 'The balancer cannot be reached.';
   }

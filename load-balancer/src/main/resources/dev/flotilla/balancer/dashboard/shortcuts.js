@@ -7,7 +7,7 @@ const STORED = 'flotilla.shortcuts';
 
 /** After g, digits are collected for this long. */
 const DIGITS_MILLIS = 700;
-const MOST_DIGITS = 4;
+const MAX_DIGITS = 4;
 
 const TYPED_INTO = new Set(['text', 'search', 'number', 'email', 'url', 'password', 'tel']);
 
@@ -46,7 +46,7 @@ export class GoTo {
     if (this.#digits === null) {
       return false;
     }
-    if (/^[0-9]$/.test(key) && this.#digits.length < MOST_DIGITS) {
+    if (/^[0-9]$/.test(key) && this.#digits.length < MAX_DIGITS) {
       this.#digits += key;
       this.#wait();
       return true;

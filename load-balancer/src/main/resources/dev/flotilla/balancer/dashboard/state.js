@@ -10,11 +10,11 @@ const GAP_SECONDS = 12;
 const MOMENT_MILLIS = 5_000;
 
 /** Bounds the history even if snapshots arrive too fast. */
-const MOST_POINTS = 2 * HISTORY_SECONDS;
+const MAX_POINTS = 2 * HISTORY_SECONDS;
 
-const MOST_GROUPS = 1024;
-const MOST_MEMBERS = 64;
-const MOST_FINDINGS = 100;
+const MAX_GROUPS = 1024;
+const MAX_MEMBERS = 64;
+const MAX_FINDINGS = 100;
 
 const ROLES = new Set([
   'LEADER',
@@ -36,8 +36,8 @@ function text(value) {
   return typeof value === 'string' && value !== '' ? value : null;
 }
 
-function array(value, most) {
-  return Array.isArray(value) ? value.slice(0, most) : [];
+function array(value, limit) {
+  return Array.isArray(value) ? value.slice(0, limit) : [];
 }
 
 function object(value) {
@@ -89,14 +89,14 @@ function group(raw) {
       writes: number(rates.writes),
       failed: number(rates.failed),
     },
-    members: array(from.members, MOST_MEMBERS)
+    members: array(from.members, MAX_MEMBERS)
       .map(member)
       .sort((a, b) => a.id - b.id),
   };
 }
 
 function texts(value) {
-  return array(value, MOST_GROUPS).map(text).filter((each) => each !== null);
+  return array(value, MAX_GROUPS).map(text).filter((each) => each !== null);
 }
 
 function finding(raw, at) {
@@ -129,14 +129,14 @@ export function normalise(raw) {
   return {
     at,
     conclusion: text(from.conclusion) ?? '',
-    findings: array(from.findings, MOST_FINDINGS).map((each) => finding(each, at)),
+    findings: array(from.findings, MAX_FINDINGS).map((each) => finding(each, at)),
     clusterId: text(from.clusterId),
     version: text(from.version),
     ringEpoch: number(from.ringEpoch),
     chaos: from.chaos === true,
     insecure: from.insecure === true,
     grafana: safeLink(from.grafana),
-    groups: array(from.groups, MOST_GROUPS)
+    groups: array(from.groups, MAX_GROUPS)
       .map(group)
       .sort((a, b) => a.id - b.id),
     balancer: traffic(from.balancer),
@@ -199,7 +199,7 @@ export class History {
       }
     }
     this.#row(at, values);
-    while (times[0] < at - this.spanSeconds || times.length > MOST_POINTS) {
+    while (times[0] < at - this.spanSeconds || times.length > MAX_POINTS) {
       this.columns.forEach((column) => column.shift());
     }
   }
@@ -231,7 +231,7 @@ export class State {
     this.rates.clear();
     this.latency.clear();
     this.moments = [];
-    for (const each of array(raw.moments, MOST_POINTS).map(object)) {
+    for (const each of array(raw.moments, MAX_POINTS).map(object)) {
       const at = number(each.at) ?? 0;
       this.#pushTraffic(at, traffic(each.balancer));
       this.#pushMoment(at, texts(each.lost), texts(each.endangered));
@@ -263,7 +263,7 @@ export class State {
       this.moments.pop();
     }
     this.moments.push(moment);
-    while (this.moments[0].at < at - HISTORY_SECONDS * 1000 || this.moments.length > MOST_POINTS) {
+    while (this.moments[0].at < at - HISTORY_SECONDS * 1000 || this.moments.length > MAX_POINTS) {
       this.moments.shift();
     }
   }

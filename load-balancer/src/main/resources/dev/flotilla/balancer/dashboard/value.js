@@ -5,10 +5,10 @@ import { size } from './format.js';
 import { describe } from './http.js';
 
 /** Larger values are shown in part and not edited. */
-export const MOST_EDITED = 256 * 1024;
+export const MAX_EDITED = 256 * 1024;
 
 /** Bytes of a large or binary value that are shown. */
-const MOST_SHOWN = 16 * 1024;
+const MAX_SHOWN = 16 * 1024;
 
 /**
  * @param bytes the value
@@ -18,15 +18,15 @@ export function valueLook(bytes) {
   const text = textOf(bytes);
   if (text === null) {
     return {
-      text: hexDump(bytes, MOST_SHOWN),
+      text: hexDump(bytes, MAX_SHOWN),
       eol: '\n',
       editable: false,
       note: `Binary value of ${size(bytes.length)}: it is not UTF-8, so it is shown as hex and cannot be edited here.`,
     };
   }
-  if (bytes.length > MOST_EDITED) {
+  if (bytes.length > MAX_EDITED) {
     return {
-      text: text.slice(0, MOST_SHOWN),
+      text: text.slice(0, MAX_SHOWN),
       eol: '\n',
       editable: false,
       note: `The value has ${size(bytes.length)}: its beginning is shown, and it cannot be edited here.`,
@@ -59,16 +59,16 @@ export function savingMeans(loaded) {
  * Explains a write conflict (412) to the user.
  *
  * @param loaded the loaded entry, or null
- * @param doubt whether an earlier write of this key had an unknown outcome
+ * @param outcomeUnknown whether an earlier write of this key had an unknown outcome
  */
-export function conflictSentence(loaded, failure, doubt) {
+export function conflictSentence(loaded, failure, outcomeUnknown) {
   const gone = failure.revision === null || failure.revision === '0';
   const now = gone ? 'It is gone now' : `It has revision ${failure.revision} now`;
   const what =
     loaded !== null && loaded.found
       ? `Somebody else changed this key since you read revision ${loaded.revision}. ${now}.`
       : `This key exists already. ${now}.`;
-  const own = doubt
+  const own = outcomeUnknown
     ? ' It may have been your own earlier attempt, whose outcome was unknown.'
     : '';
   return `${what}${own} ${describe(failure)}`;

@@ -71,7 +71,7 @@ export function oldDataSentence(connection, now) {
     return null;
   }
   if (connection.state === 'paused') {
-    return `Everything below is old: the stream is paused while nobody sees the page. The last data came at ${clock(connection.lastDataAt)}.`;
+    return `Everything below is old: the stream is paused while the page is hidden. The last data came at ${clock(connection.lastDataAt)}.`;
   }
   const trying =
     connection.nextTryAt > now

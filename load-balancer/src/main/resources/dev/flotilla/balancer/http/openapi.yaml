@@ -729,7 +729,7 @@ paths:
           application/json: {schema: {title: LogInRequest, type: object, required: [token], properties: {token: {type: string}}}}
       responses:
         "204": {description: Logged in.}
-        "401": {description: Nobody has this token., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "401": {description: Unknown token., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         default: {description: Not logged in., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     delete:
       summary: Log out the dashboard

@@ -45,7 +45,7 @@ public class ApplyBenchmark extends MicroBenchmark {
 
   private ScratchFolder folder;
   private RocksDbResources resources;
-  private ExecutorService drains;
+  private ExecutorService flushExecutor;
   private KvStateMachine machine;
   private SetCommands commands;
   private long clockMillis = Replicas.STAMP_MILLIS;
@@ -54,7 +54,7 @@ public class ApplyBenchmark extends MicroBenchmark {
   public void open() throws IOException {
     folder = ScratchFolder.create();
     resources = new RocksDbResources();
-    drains = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
+    flushExecutor = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
     KvEngine store =
         switch (engine) {
           case ROCKSDB -> new RocksDbEngine(folder.path(), "state", resources);
@@ -64,7 +64,7 @@ public class ApplyBenchmark extends MicroBenchmark {
         new KvStateMachine(
             new WriteBackEngine(
                 store,
-                engine == Engine.ROCKSDB ? drains : Runnable::run,
+                engine == Engine.ROCKSDB ? flushExecutor : Runnable::run,
                 RECORD_BYTES,
                 KvStateMachine.SCANNED_PREFIX),
             new KvOptions(1, List.of(new SlotRange(0, Slots.COUNT))));
@@ -78,7 +78,7 @@ public class ApplyBenchmark extends MicroBenchmark {
   @TearDown
   public void close() throws IOException {
     machine.close();
-    drains.close();
+    flushExecutor.close();
     resources.close();
     folder.close();
   }

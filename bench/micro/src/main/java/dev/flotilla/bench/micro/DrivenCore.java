@@ -54,7 +54,7 @@ final class DrivenCore implements Effects {
     leader.acknowledge(2);
     leader.acknowledge(3);
     if (leader.announced != 1) {
-      throw new IllegalStateException("it does not lead");
+      throw new IllegalStateException("node 1 did not become leader");
     }
     leader.applied();
     return leader;

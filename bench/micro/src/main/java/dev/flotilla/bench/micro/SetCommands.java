@@ -38,7 +38,7 @@ final class SetCommands {
    */
   SetCommands(int count, int batch, int keys, SplittableRandom random) {
     if (count % batch != 0) {
-      throw new IllegalArgumentException(count + " commands are no batches of " + batch);
+      throw new IllegalArgumentException(count + " commands are not a multiple of " + batch);
     }
     commands = new byte[count][];
     for (int i = 0; i < count; i++) {

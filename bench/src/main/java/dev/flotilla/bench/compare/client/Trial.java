@@ -170,7 +170,7 @@ public final class Trial {
 
   /** Waits until a write succeeds, because a new cluster may not have a leader yet. */
   private void awaitFirstAnswer(String shape) throws IOException {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     String failure;
     do {
       failure = tryWrite(shape);
@@ -178,7 +178,7 @@ public final class Trial {
         return;
       }
       LockSupport.parkNanos(PAUSE_NANOS);
-    } while (System.nanoTime() - began < FIRST_WRITE_TIMEOUT_NANOS);
+    } while (System.nanoTime() - startNanos < FIRST_WRITE_TIMEOUT_NANOS);
     throw new IOException("no write was answered in time; last failure: " + failure);
   }
 

@@ -54,8 +54,8 @@ public final class FlotillaStarter implements Starter {
     Map<String, String> environment =
         Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", site.javaHome().toString());
     Process supervisor = processes.start(NAME, command, environment);
-    long began = System.nanoTime();
-    while (System.nanoTime() - began < TIMEOUT_NANOS
+    long startNanos = System.nanoTime();
+    while (System.nanoTime() - startNanos < TIMEOUT_NANOS
         && !supervisor.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
       if (Files.readString(processes.log(NAME)).contains(READY)) {
         return servers(data);

@@ -40,16 +40,16 @@ final class Loopback {
   /**
    * The first line a program prints.
    *
-   * @param debian the package that has the program
+   * @param debianPackage the package that has the program
    */
-  static String firstLine(String debian, String... command)
+  static String firstLine(String debianPackage, String... command)
       throws IOException, InterruptedException {
     Process process;
     try {
       process = new ProcessBuilder(command).redirectErrorStream(true).start();
     } catch (IOException e) {
       throw new IOException(
-          "there is no " + command[0] + " on the PATH; install it with: apt install " + debian, e);
+          "there is no " + command[0] + " on the PATH; install it with: apt install " + debianPackage, e);
     }
     try (var reader = process.inputReader()) {
       String text = reader.readAllAsString();

@@ -44,23 +44,23 @@ public final class Processes implements AutoCloseable {
   }
 
   /** Starts a server and redirects its output to {@code NAME.log}. */
-  public Process start(String name, List<String> command, Map<String, String> more)
+  public Process start(String name, List<String> command, Map<String, String> extraEnvironment)
       throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().putAll(more);
-    return begin(builder.redirectOutput(Redirect.appendTo(log(name).toFile())));
+    builder.environment().putAll(extraEnvironment);
+    return launch(builder.redirectOutput(Redirect.appendTo(log(name).toFile())));
   }
 
   /**
    * Starts a process whose standard output is read by the caller; standard error goes to its log.
    */
   public Process startToRead(String name, List<String> command) throws IOException {
-    return begin(new ProcessBuilder(command).redirectError(Redirect.appendTo(log(name).toFile())));
+    return launch(new ProcessBuilder(command).redirectError(Redirect.appendTo(log(name).toFile())));
   }
 
-  private synchronized Process begin(ProcessBuilder builder) throws IOException {
+  private synchronized Process launch(ProcessBuilder builder) throws IOException {
     if (closed) {
-      throw new IOException("the run is being ended");
+      throw new IOException("the run is shutting down");
     }
     Process process = builder.directory(directory.toFile()).start();
     started.add(process);

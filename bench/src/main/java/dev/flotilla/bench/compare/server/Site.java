@@ -40,9 +40,9 @@ public record Site(Path root, Path javaHome, String serverHeap, String clientHea
    * throughput than the serial and parallel collectors.
    */
   public List<String> serverJvm(String classPath) {
-    List<String> words = new ArrayList<>(jvm(serverHeap, "-XX:+UseG1GC", classPath));
-    words.add(1, "-XX:+UseTransparentHugePages");
-    return words;
+    List<String> command = new ArrayList<>(jvm(serverHeap, "-XX:+UseG1GC", classPath));
+    command.add(1, "-XX:+UseTransparentHugePages");
+    return command;
   }
 
   /** Gives other servers the same environment that Flotilla's start script sets. */
@@ -56,12 +56,12 @@ public record Site(Path root, Path javaHome, String serverHeap, String clientHea
   }
 
   private List<String> jvm(String heap, String collector, String classPath) {
-    List<String> words = new ArrayList<>();
-    words.add(javaHome.resolve("bin/java").toString());
-    words.addAll(List.of("-Xms" + heap, "-Xmx" + heap, collector));
-    words.addAll(ACCESS);
-    words.addAll(List.of("-cp", classPath));
-    return words;
+    List<String> command = new ArrayList<>();
+    command.add(javaHome.resolve("bin/java").toString());
+    command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, collector));
+    command.addAll(ACCESS);
+    command.addAll(List.of("-cp", classPath));
+    return command;
   }
 
   /** The class path of Flotilla's own jars. */

@@ -55,7 +55,7 @@ final class ProcessesTest {
     processes.close();
     assertThatThrownBy(() -> processes.start("late", List.of("true"), Map.of()))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("ended");
+        .hasMessageContaining("shutting down");
   }
 
   @Test

@@ -59,7 +59,7 @@ abstract sealed class JsonAnswers {
   /** A streamed response with one line per message. The first result sets the HTTP status. */
   static final class Many extends JsonAnswers {
     private final ChunkedBody body = new ChunkedBody();
-    private boolean begun;
+    private boolean started;
 
     @Override
     void onReady(Runnable action) {
@@ -68,8 +68,8 @@ abstract sealed class JsonAnswers {
 
     @Override
     void message(Message message) {
-      if (!begun) {
-        begun = true;
+      if (!started) {
+        started = true;
         response.complete(new WebResponse(200).chunks(WebResponse.JSON, body));
       }
       body.write(JsonMessages.writeResult(message));
@@ -77,7 +77,7 @@ abstract sealed class JsonAnswers {
 
     @Override
     void end(Status status) {
-      if (!begun) {
+      if (!started) {
         response.complete(
             status.isOk()
                 ? WebResponse.json(200, ByteBuffer.allocate(0))

@@ -66,13 +66,13 @@ final class JsonMessages {
   /**
    * Reads all messages of a text; none when it is blank.
    *
-   * @param most maximum number of messages to read
+   * @param maxMessages maximum number of messages to read
    * @throws MalformedException when one of these messages is invalid
    */
-  static <M extends Message> List<M> read(byte[] text, M prototype, int most) {
+  static <M extends Message> List<M> read(byte[] text, M prototype, int maxMessages) {
     List<M> messages = new ArrayList<>();
     try (JsonParser in = JSON.createParser(ObjectReadContext.empty(), text)) {
-      while (messages.size() < most && in.nextToken() != null) {
+      while (messages.size() < maxMessages && in.nextToken() != null) {
         Message.Builder message = prototype.newBuilderForType();
         if (in.currentToken() != JsonToken.VALUE_NULL) {
           readObject(in, message);
