@@ -3,7 +3,7 @@
 #
 #   ../docker/build.sh                                                    # once: the image
 #   docker compose up -d
-#   docker compose run --rm admin flotilla init --timeout 3m              # once in the cluster's life
+#   docker compose run --rm admin flotilla init --timeout 3m              # once, for a new cluster
 #   docker compose run --rm admin flotilla access enable                  # once: prints root's token
 #
 # All connections use TLS. Ports are open on the loopback address only, and nodes have a network of their own.
@@ -42,7 +42,7 @@ x-node: &node
   # its nodes, so nothing may restart them.
 
 services:
-  # Makes the certificates and ends. Also runs the operator's commands.
+  # Creates the certificates and exits. Also runs the operator's commands.
   admin:
     <<: *service
     restart: "no"
@@ -135,7 +135,7 @@ services:
   grafana:
     profiles: [observability]
     image: ${GRAFANA_IMAGE:-grafana/grafana:12.1.0}
-    # Read-only for everybody who reaches the port. The dashboards come from files.
+    # Anonymous read-only access. The dashboards come from files.
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer

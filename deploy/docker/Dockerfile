@@ -1,4 +1,4 @@
-# One image for nodes, balancers and commands; the arguments decide.
+# One image for nodes, balancers and commands; the arguments select which.
 #
 # build.sh prepares the context: flotilla, start, probe, lib/, LICENSE and optionally jdk/. The build needs neither BuildKit
 # nor a network nor packages of the base image.
@@ -16,7 +16,7 @@ LABEL org.opencontainers.image.title="Flotilla" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}"
 
-# A minimal base image has no useradd. Volumes belong to this user number, so it must not change.
+# A minimal base image has no useradd. Volumes belong to this UID, so it must not change.
 RUN echo 'flotilla:x:10001:10001:Flotilla:/var/lib/flotilla:/usr/sbin/nologin' >> /etc/passwd && \
     echo 'flotilla:x:10001:' >> /etc/group && \
     mkdir -p /etc/flotilla /etc/flotilla-tls /etc/flotilla-monitor /var/lib/flotilla && \
@@ -40,7 +40,7 @@ WORKDIR /var/lib/flotilla
 EXPOSE 7001 8080 8081
 STOPSIGNAL SIGTERM
 
-# Asks for alive, not ready: some engines replace unhealthy containers, and a group without a majority needs its nodes.
+# Checks liveness, not readiness: some engines replace unhealthy containers, and a group without a majority needs its nodes.
 HEALTHCHECK --interval=10s --timeout=6s --start-period=120s --retries=6 CMD ["/opt/flotilla/probe"]
 
 # Both scripts end with exec, so the JVM is process 1 and receives SIGTERM.

@@ -27,7 +27,7 @@ directory=$(mktemp -d)
 trap 'rm -rf --one-file-system "$directory"' EXIT
 chmod 755 "$directory"
 
-# Standard output has the image's name only.
+# Print only the image name to standard output.
 debootstrap --variant=minbase "$suite" "$directory" ${MIRROR:+"$MIRROR"} >&2
 tar -C "$directory" -c --exclude='./proc/*' --exclude='./sys/*' --exclude='./dev/*' \
   --exclude='./var/cache/apt/archives/*.deb' --exclude='./var/lib/apt/lists/*' . |

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the certificates that are missing, and passes on those of servers and of Prometheus. ca.key and admin.key stay here.
+# Creates missing certificates and copies them to the servers and Prometheus. ca.key and admin.key stay here.
 set -euo pipefail
 
 flotilla cert create

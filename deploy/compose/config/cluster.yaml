@@ -5,7 +5,7 @@
 cluster: compose
 data-dir: /var/lib/flotilla
 
-# certificates.sh puts them there.
+# certificates.sh copies the certificates here.
 tls: /etc/flotilla-tls
 
 groups:

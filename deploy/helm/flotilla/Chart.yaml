@@ -4,5 +4,5 @@ description: A sharded, linearizable key-value database in groups of three or fi
 type: application
 version: 0.1.0
 appVersion: "0.1.0"
-# 1.27: the last things this chart needs (policy/v1, retention of claims) are on by default.
+# From 1.27, all required features (policy/v1, PVC retention policy) are enabled by default.
 keywords: [database, key-value, raft]

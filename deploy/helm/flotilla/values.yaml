@@ -37,7 +37,7 @@ reads: {}
 # Certificates come from cert-manager if it is installed, otherwise from a Secret that you make once: docs/security.md.
 # Choose before the first installation; a running cluster needs a restart of all pods at once.
 tls:
-  # Use cert-manager without looking for it, as helm template cannot.
+  # Assume that cert-manager is installed; helm template cannot detect it.
   certManager: false
   # Use this Secret: ca.crt, ca.crl and the files of every node, balancer and monitor-prometheus, from flotilla cert create.
   secret: ""
@@ -59,13 +59,13 @@ node:
     limits: {memory: 1Gi}
   # Leadership transfer and flush take some seconds, longer on a slow disk.
   terminationGracePeriodSeconds: 60
-  # Time for a node to recover its log. After it the pod restarts.
+  # Time limit for log recovery before the pod is restarted.
   startupSeconds: 600
   # RollingUpdate: one pod of each group at a time, when the previous one is ready. OnDelete: when you delete pods.
   updateStrategy: RollingUpdate
   # Members of a group on one machine: required = never, preferred = avoid.
   antiAffinity: required
-  # Spreads the members of a group over these. Empty: no spreading.
+  # Spreads the members of a group over these topology keys. Empty: no spreading.
   topologyKey: topology.kubernetes.io/zone
   nodeSelector: {}
   tolerations: []
@@ -74,7 +74,7 @@ node:
 
 # Nodes always need volumes: a pod that restarts with an empty disk has lost its data.
 persistence:
-  # Default: the default class of Kubernetes. Every write waits for an fsync on it.
+  # Default: the default StorageClass. Every write waits for an fsync on it.
   storageClass: ""
   size: 20Gi
   # ReadWriteOncePod guarantees that no two pods write to one volume, if the driver supports it.
@@ -88,7 +88,7 @@ balancer:
   resources:
     requests: {cpu: 250m, memory: 1Gi}
     limits: {memory: 1Gi}
-  # The pod accepts requests for this time after its stop signal, until Kubernetes sends it none.
+  # How long a terminating pod keeps serving, until Kubernetes stops routing to it.
   drainSeconds: 5
   service:
     type: ClusterIP
@@ -105,7 +105,7 @@ security:
   gid: 10001
 
 serviceAccount:
-  # No token is mounted, because no pod uses the API of Kubernetes.
+  # No token is mounted, because no pod uses the Kubernetes API.
   create: true
   name: ""
   annotations: {}

@@ -53,7 +53,7 @@ groups:
       - record: group_outcome:flotilla_raft_proposals:rate1m
         expr: sum by (group, outcome) (rate(flotilla_raft_proposals_total[1m]))
 
-      # The leader's figures about its peers. A leader that stopped itself still reports its last ones; they do not count.
+      # The leader's peer metrics. Ignores the stale values that a failed leader still reports.
       - record: group_peer:flotilla_raft_peer_lag_entries:max
         expr: |
           max by (group, peer) (
@@ -90,7 +90,7 @@ groups:
 
   - name: flotilla-process
     rules:
-      # Nodes report the busy share since their start. Times the uptime that is busy seconds; their growth within a minute
+      # Nodes report the busy share since their start. Multiplied by uptime, it gives busy seconds; their rate over a minute
       # is the current share. It is negative after a restart only.
       - record: node:flotilla_node_loop_busy:ratio1m
         expr: |
@@ -131,7 +131,7 @@ groups:
               / (jvm_gc_max_data_size_bytes{job=~"flotilla-node|flotilla-balancer"} > 0)
           )
 
-      # Seconds of pause for each second.
+      # Fraction of time spent in GC pauses.
       - record: job_instance:jvm_gc_pause_seconds:rate5m
         expr: |
           sum by (job, instance) (

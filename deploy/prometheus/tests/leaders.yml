@@ -7,7 +7,7 @@ rule_files:
 
 evaluation_interval: 15s
 
-# Alerts rest on recorded series, so these are computed first.
+# Alerts depend on the recording rules, so those are evaluated first.
 group_eval_order:
   - flotilla-requests
   - flotilla-raft
@@ -24,7 +24,7 @@ tests:
   - name: a group loses its leader and finds none
     interval: 15s
     input_series:
-      # The leader goes at 75 s.
+      # The leader fails at 75 s.
       - series: flotilla_raft_is_leader{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
         values: 1+0x4 0+0x20
       - series: flotilla_raft_is_leader{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
@@ -43,7 +43,7 @@ tests:
         values: 3+0x25
       - series: flotilla_raft_voters{job="flotilla-node", instance="n3:8081", node="n3", group="g1"}
         values: 3+0x25
-      # Another group is well.
+      # Another group is healthy.
       - series: flotilla_raft_is_leader{job="flotilla-node", instance="n4:8081", node="n4", group="g2"}
         values: 1+0x25
       - series: flotilla_raft_has_leader{job="flotilla-node", instance="n4:8081", node="n4", group="g2"}
@@ -87,7 +87,7 @@ tests:
   - name: a failover is no alert
     interval: 15s
     input_series:
-      # At 75 s nobody leads and nobody knows a leader; at 90 s n2 leads.
+      # At 75 s no replica knows a leader; at 90 s n2 leads.
       - series: flotilla_raft_is_leader{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
         values: 1+0x4 0+0x20
       - series: flotilla_raft_is_leader{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
@@ -136,7 +136,7 @@ tests:
                 For a minute no replica of g1 has said that it leads; 0 of them answer Prometheus. Until one leads, the
                 group's keys cannot be read or written.
               runbook_url: docs/runbook.md#flotillanoleader
-      # Nobody is left to ask.
+      # All replicas are down.
       - eval_time: 3m
         alertname: FlotillaNoLeaderSeen
 
@@ -172,7 +172,7 @@ tests:
   - name: one replica that is cut off does not speak for its group
     interval: 15s
     input_series:
-      # Prometheus reaches n3 alone, and n3 reaches nobody: n1 and n2 may well have a leader.
+      # Prometheus reaches only n3, which is isolated: n1 and n2 may still have a leader.
       - series: flotilla_raft_has_leader{job="flotilla-node", instance="n3:8081", node="n3", group="g1"}
         values: 0+0x25
       - series: flotilla_raft_voters{job="flotilla-node", instance="n3:8081", node="n3", group="g1"}
@@ -188,7 +188,7 @@ tests:
         values: 0+1x4 4+0x60
       - series: flotilla_raft_elections_total{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
         values: 0+1x4 4+0x60
-      # Three restarts of a process: the counter begins anew, and each node campaigns once.
+      # Three restarts of a process: the counter resets, and each node campaigns once.
       - series: flotilla_raft_elections_total{job="flotilla-node", instance="n4:8081", node="n4", group="g2"}
         values: 9+0x4 0 1+0x60
       - series: flotilla_raft_elections_total{job="flotilla-node", instance="n5:8081", node="n5", group="g2"}

@@ -7,7 +7,7 @@ rule_files:
 
 evaluation_interval: 15s
 
-# Alerts rest on recorded series, so these are computed first.
+# Alerts depend on the recording rules, so those are evaluated first.
 group_eval_order:
   - flotilla-requests
   - flotilla-raft
@@ -26,14 +26,14 @@ tests:
     input_series:
       - series: up{job="flotilla-node", instance="n1:8081"}
         values: 1+0x4 0+0x20
-      # Started again within three quarters of a minute.
+      # Restarted within 45 s.
       - series: up{job="flotilla-node", instance="n2:8081"}
         values: 1+0x4 0+0x2 1+0x17
       - series: up{job="flotilla-balancer", instance="balancer:8080"}
         values: 1+0x4 0+0x20
       - series: up{job="flotilla-balancer", instance="balancer-2:8080"}
         values: 1+0x25
-      # Somebody else's.
+      # An unrelated job.
       - series: up{job="node-exporter", instance="n1:9100"}
         values: 0+0x25
     alert_rule_test:
@@ -79,7 +79,7 @@ tests:
         values: 200+0x40
       - series: process_files_max_files{job="flotilla-balancer", instance="balancer:8080"}
         values: 1000+0x40
-      # Somebody else's.
+      # An unrelated job.
       - series: process_files_open_files{job="other", instance="other:1"}
         values: 1000+0x40
       - series: process_files_max_files{job="other", instance="other:1"}
@@ -107,7 +107,7 @@ tests:
         values: 0+0x4 180+0x40
       - series: jvm_gc_max_data_size_bytes{job="flotilla-balancer", instance="balancer:8080"}
         values: 200+0x44
-      # Full of garbage: the memory in use is no trouble as long as a collection frees it.
+      # High heap use is fine as long as GC frees it.
       - series: jvm_gc_live_data_size_bytes{job="flotilla-node", instance="n1:8081"}
         values: 20+0x44
       - series: jvm_gc_max_data_size_bytes{job="flotilla-node", instance="n1:8081"}

@@ -7,7 +7,7 @@ rule_files:
 
 evaluation_interval: 15s
 
-# Alerts rest on recorded series, so these are computed first.
+# Alerts depend on the recording rules, so those are evaluated first.
 group_eval_order:
   - flotilla-requests
   - flotilla-raft
@@ -32,7 +32,7 @@ tests:
           flotilla_balancer_requests_total{job="flotilla-balancer", instance="balancer:8080", group="g1", op="put",
           outcome="unknown"}
         values: 0+15x40
-      # A second balancer counts for the same group, and was started again after five minutes.
+      # A second balancer counts for the same group, and restarted after five minutes.
       - series: >-
           flotilla_balancer_requests_total{job="flotilla-balancer", instance="balancer-2:8080", group="g1", op="put",
           outcome="applied"}
@@ -57,7 +57,7 @@ tests:
           flotilla_balancer_failures_total{job="flotilla-balancer", instance="balancer:8080", group="g1",
           code="session_expired"}
         values: 0+600x40
-      # Nobody asks g2 anything.
+      # g2 gets no requests.
       - series: >-
           flotilla_balancer_requests_total{job="flotilla-balancer", instance="balancer:8080", group="g2", op="get",
           outcome="applied"}
@@ -115,7 +115,7 @@ tests:
           flotilla_balancer_request_duration_seconds_bucket{job="flotilla-balancer", instance="balancer:8080", op="put",
           le="+Inf"}
         values: 0+80x40
-      # The slow fifth went through the other one.
+      # The slowest 20 % went through the other balancer.
       - series: >-
           flotilla_balancer_request_duration_seconds_bucket{job="flotilla-balancer", instance="balancer-2:8080",
           op="put", le="0.001"}
@@ -138,7 +138,7 @@ tests:
         exp_samples:
           - labels: '{op="put"}'
             value: 0.001
-      # 99 of 100: nineteen twentieths of the way from 10 ms to 100 ms.
+      # p99: 95 % of the way from 10 ms to 100 ms.
       - expr: round(op:flotilla_balancer_request_duration_seconds:p99_rate5m, 0.0001)
         eval_time: 10m
         exp_samples:
@@ -150,7 +150,7 @@ tests:
     input_series:
       - series: flotilla_raft_elections_total{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
         values: 0+0x19 1+0x40
-      # It was started again in between, and campaigned before and after.
+      # The node restarted in between, and campaigned before and after.
       - series: flotilla_raft_elections_total{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
         values: 0+0x9 2+0x9 0 1+0x39
       - series: >-
@@ -286,7 +286,7 @@ tests:
         values: 25000000000+0x40
       - series: flotilla_disk_total_bytes{job="flotilla-node", instance="n1:8081", node="n1"}
         values: 100000000000+0x40
-      # A folder that is not there has no disk, and no ratio.
+      # A missing directory has no disk size, and so no ratio.
       - series: flotilla_disk_usable_bytes{job="flotilla-node", instance="n2:8081", node="n2"}
         values: 0+0x40
       - series: flotilla_disk_total_bytes{job="flotilla-node", instance="n2:8081", node="n2"}
@@ -328,7 +328,7 @@ tests:
         values: 0.5+0x40
       - series: flotilla_node_applier_busy_ratio{job="flotilla-node", instance="n1:8081", node="n1"}
         values: 0.25+0x40
-      # Started again a quarter of a minute ago: a fall is nothing.
+      # Restarted 15 s ago: the decrease is ignored.
       - series: flotilla_node_uptime_seconds{job="flotilla-node", instance="n2:8081", node="n2"}
         values: 1000+15x38 0 15
       - series: flotilla_node_loop_busy_ratio{job="flotilla-node", instance="n2:8081", node="n2"}

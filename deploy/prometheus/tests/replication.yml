@@ -7,7 +7,7 @@ rule_files:
 
 evaluation_interval: 15s
 
-# Alerts rest on recorded series, so these are computed first.
+# Alerts depend on the recording rules, so those are evaluated first.
 group_eval_order:
   - flotilla-requests
   - flotilla-raft
@@ -112,7 +112,7 @@ tests:
         values: 0+0x4 1+0x40
       - series: flotilla_raft_failed{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
         values: 0+0x44
-      # It led until 60 s. Its peers' figures stand still from then on; those of the new leader count.
+      # Leader until 60 s. Its peer metrics are stale after that; only the new leader's count.
       - series: flotilla_raft_is_leader{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
         values: 1+0x4 0+0x40
       - series: flotilla_raft_is_leader{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}

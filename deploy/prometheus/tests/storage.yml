@@ -7,7 +7,7 @@ rule_files:
 
 evaluation_interval: 15s
 
-# Alerts rest on recorded series, so these are computed first.
+# Alerts depend on the recording rules, so those are evaluated first.
 group_eval_order:
   - flotilla-requests
   - flotilla-raft
@@ -145,7 +145,7 @@ tests:
         values: 262144000+0x40
       - series: flotilla_node_disk_full{job="flotilla-node", instance="n3:8081", node="n3"}
         values: 0 1+0x39
-      # Room on the whole, and none for what is committed.
+      # The disk has free space, but committed entries cannot be applied.
       - series: flotilla_disk_usable_bytes{job="flotilla-node", instance="n4:8081", node="n4"}
         values: 104857600+0x40
       - series: flotilla_disk_total_bytes{job="flotilla-node", instance="n4:8081", node="n4"}

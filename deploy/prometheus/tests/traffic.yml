@@ -7,7 +7,7 @@ rule_files:
 
 evaluation_interval: 15s
 
-# Alerts rest on recorded series, so these are computed first.
+# Alerts depend on the recording rules, so those are evaluated first.
 group_eval_order:
   - flotilla-requests
   - flotilla-raft
@@ -40,7 +40,7 @@ tests:
           flotilla_balancer_failures_total{job="flotilla-balancer", instance="balancer:8080", group="g1",
           code="timeout"}
         values: 0+10x60
-      # Half of the requests to g2 are compare-and-sets that fail, and some are nonsense: neither is our failure.
+      # Half of the requests to g2 are compare-and-sets that fail, and some are malformed: neither is a server error.
       - series: >-
           flotilla_balancer_requests_total{job="flotilla-balancer", instance="balancer:8080", group="g2", op="put",
           outcome="applied"}
@@ -62,7 +62,7 @@ tests:
           flotilla_balancer_failures_total{job="flotilla-balancer", instance="balancer:8080", group="g3",
           code="timeout"}
         values: 0 1+0x19 2+0x19 3+0x19
-      # Nobody asks g4 anything.
+      # g4 gets no requests.
       - series: >-
           flotilla_balancer_requests_total{job="flotilla-balancer", instance="balancer:8080", group="g4", op="get",
           outcome="applied"}
@@ -124,7 +124,7 @@ tests:
           flotilla_balancer_requests_total{job="flotilla-balancer", instance="balancer:8080", group="g2", op="get",
           outcome="applied"}
         values: 0+40x20
-      # Left open when the last client went.
+      # Left open when traffic stopped.
       - series: flotilla_balancer_circuit_state{job="flotilla-balancer", instance="balancer:8080", group="g3"}
         values: 2+0x20
       - series: >-
@@ -166,7 +166,7 @@ tests:
     input_series:
       - series: flotilla_balancer_refused_total{job="flotilla-balancer", instance="balancer:8080", status="429"}
         values: 0+45x60
-      # Callers that send nonsense do not overload anybody.
+      # Malformed requests do not count as overload.
       - series: flotilla_balancer_refused_total{job="flotilla-balancer", instance="balancer:8080", status="400"}
         values: 0+900x60
       - series: flotilla_balancer_refused_total{job="flotilla-balancer", instance="balancer-2:8080", status="429"}

@@ -1,5 +1,5 @@
 # The Prometheus of the Compose file. Mount deploy/grafana/provisioning at /etc/grafana/provisioning.
-# For another one edit the url; $NAME in its place is taken from Grafana's environment.
+# For another server, edit the url. Grafana expands $NAME from its environment.
 apiVersion: 1
 
 datasources:
@@ -11,6 +11,6 @@ datasources:
     isDefault: true
     editable: false
     jsonData:
-      # The scrape interval. Grafana takes four of them as the shortest window of a rate.
+      # The scrape interval. Grafana's minimum rate window is four intervals.
       timeInterval: 5s
       httpMethod: POST

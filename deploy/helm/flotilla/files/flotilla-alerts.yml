@@ -1,21 +1,21 @@
 # Alert rules. docs/runbook.md has a section for each: what it means and what to do.
 #
-# severity: critical = clients fail now, or something broke that does not repair itself: call somebody.
-#           warning  = no client fails yet, but redundancy or capacity is used up: look today.
+# severity: critical = clients fail now, or something broke that does not repair itself: page on-call.
+#           warning  = no client fails yet, but redundancy or capacity is used up: investigate today.
 #
-# runbook_url is a path in this repository. Put the address of your copy before it in the receiver's template.
+# runbook_url is a path in this repository. Prefix it with your repository's URL in the receiver's template.
 #
 # Use one Prometheus for each cluster: names of groups and nodes are unique within one cluster only.
 #
-# Figures of a group are aggregated over its replicas, because each replica reports only what it knows. A leader's
-# figures about its peers count only while it leads. Series of a node that does not answer end at the next scrape, so no
+# Metrics of a group are aggregated over its replicas, because each replica reports only what it knows. A leader's
+# peer metrics count only while it leads. Series of a node that does not answer end at the next scrape, so no
 # rule uses a dead node's last values.
 
 groups:
   - name: flotilla-leaders
     rules:
-      # The balancer reports every group, also one without any replica that answers: then the value is 0. One minute,
-      # because Prometheus alone may not reach the leader. The rule does not use what followers report: a learner or a
+      # The balancer reports every group, so the value is 0 even if no replica answers. Waits one minute,
+      # because only the leader's scrape may be failing. The rule does not use what followers report: a learner or a
       # removed replica that is cut off still reports its last leader.
       - alert: FlotillaNoLeader
         expr: |
@@ -36,7 +36,7 @@ groups:
             Prometheus. Until one leads, the group's keys cannot be read or written.
           runbook_url: docs/runbook.md#flotillanoleader
 
-      # A majority answers Prometheus, and no replica knows a leader. 15 s are many times the slowest failover.
+      # A majority answers Prometheus, and no replica knows a leader. 15 s is many times the slowest failover.
       - alert: FlotillaNoLeaderSeen
         expr: |
           (count by (group) (flotilla_raft_has_leader) > max by (group) (flotilla_raft_voters) / 2)
@@ -67,7 +67,7 @@ groups:
 
   - name: flotilla-replication
     rules:
-      # Silent peers lag too, but have an alert of their own. 10,000 entries are a fifth of the growth that triggers
+      # Unreachable peers have a separate alert. 10,000 entries are a fifth of the growth that triggers
       # compaction (limits.compact-entries); a follower whose entries are compacted needs a snapshot. Under load a
       # healthy follower is some hundred entries behind.
       - alert: FlotillaFollowerLagging
@@ -115,8 +115,8 @@ groups:
 
   - name: flotilla-storage
     rules:
-      # A good disk needs less than 10 ms. 100 ms are a fifth of the election timeout, after which a leader with a slow
-      # disk is replaced. 10 m are twice the window, so one slow fsync of an idle node does not count.
+      # A good disk needs less than 10 ms. 100 ms is a fifth of the election timeout, after which a leader with a slow
+      # disk is replaced. 10m is twice the window, so one slow fsync of an idle node does not count.
       - alert: FlotillaSlowFsync
         expr: node:flotilla_wal_fsync_duration_seconds:p99_rate5m > 0.1
         for: 10m
@@ -176,7 +176,7 @@ groups:
 
   - name: flotilla-traffic
     rules:
-      # 5 m are the window, so one short outage does not fire. A failover causes no failures, because requests wait for
+      # 5m equals the window, so one short outage does not fire. A failover causes no failures, because requests wait for
       # it. The second condition ignores single failures of an idle cluster: at least thirty within the window.
       - alert: FlotillaErrorRatio
         expr: |
@@ -193,7 +193,7 @@ groups:
           runbook_url: docs/runbook.md#flotillaerrorratio
 
       # Open or half open: an open breaker lets a few requests try after 100 ms. One success closes it, so a minute means
-      # that none succeeded. Its state changes only with requests, so the rule asks for some.
+      # that none succeeded. Its state changes only with requests, so the rule requires traffic.
       - alert: FlotillaBreakerOpen
         expr: |
           max by (instance, group) (flotilla_balancer_circuit_state) > 0
@@ -262,7 +262,7 @@ groups:
           runbook_url: docs/runbook.md#flotillatoomanyopenfiles
 
       # Measured after collections, so garbage does not count. Above 90 % the process collects all the time; without
-      # memory it ends itself.
+      # memory it exits.
       - alert: FlotillaHeapNearlyFull
         expr: job_instance:jvm_gc_live_data_size:ratio > 0.85
         for: 5m
@@ -277,7 +277,7 @@ groups:
 
   - name: flotilla-security
     rules:
-      # A process without a valid certificate reaches nobody. Files that are replaced count at once, without a restart.
+      # A process without a valid certificate cannot connect. Replaced files are reloaded without a restart.
       - alert: FlotillaCertificateExpires
         expr: |
           min by (instance) (

@@ -2,7 +2,7 @@
 {{- default .Chart.Name .Values.nameOverride | trunc 30 | trimSuffix "-" -}}
 {{- end -}}
 
-{{/* Short, because names have 63 characters and group, ordinal and revision are added. */}}
+{{/* Truncated: names are limited to 63 characters, including group, ordinal and revision. */}}
 {{- define "flotilla.fullname" -}}
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 30 | trimSuffix "-" -}}
@@ -47,7 +47,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- default (printf "%s-%s" .Release.Name .Release.Namespace | trunc 63 | trimSuffix "-") .Values.clusterId -}}
 {{- end -}}
 
-{{/* Where certificates come from: certManager, secret or none. A Secret in use stays in use when cert-manager comes later. */}}
+{{/* Where certificates come from: certManager, secret or none. An existing Secret is kept if cert-manager is installed later. */}}
 {{- define "flotilla.tlsSource" -}}
 {{- $tls := .Values.tls -}}
 {{- if and $tls.secret $tls.certManager -}}
@@ -89,7 +89,7 @@ secret
 {{- range .Values.groups }}{{ if eq (default "kv" .kind) "mvcc" }}{{ .name }}{{ end }}{{ end -}}
 {{- end -}}
 
-{{/* What must not change once the cluster has data. */}}
+{{/* Settings that must not change once the cluster has data. */}}
 {{- define "flotilla.shape" -}}
 {{- $shapes := list -}}
 {{- range .Values.groups -}}

@@ -65,7 +65,7 @@ spec:
           args: [balancer, --cluster, /etc/flotilla/cluster.yaml]
           env:
             {{- if eq (include "flotilla.tlsSource" .) "secret" }}
-            # Also for commands in this pod: the operator's certificate is not in the Secret.
+            # Commands in this pod use this certificate too: the Secret has no admin certificate.
             - {name: FLOTILLA_TLS_CERTIFICATE, value: /etc/flotilla-tls/balancer.crt}
             - {name: FLOTILLA_TLS_KEY, value: /etc/flotilla-tls/balancer.key}
             {{- end }}

@@ -20,7 +20,7 @@
     "hosts" (list "localhost" $service (printf "%s.%s" $service .Release.Namespace) (printf "%s.%s" $service $domain)))
   "monitor" (dict "uris" (list (printf "flotilla://%s/monitor/prometheus" $cluster)) "hosts" (list))
 }}
-# The cluster's own authority, and a certificate for each kind of process.
+# The cluster's CA, and a certificate for each kind of process.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -66,7 +66,7 @@ spec:
   secretName: {{ include "flotilla.tlsSecret" (dict "root" $root "component" $component) }}
   duration: 2160h
   renewBefore: 720h
-  # The nodes read no other encoding.
+  # The only key encoding that nodes support.
   privateKey: {algorithm: ECDSA, size: 256, encoding: PKCS8, rotationPolicy: Always}
   usages: [digital signature, client auth{{ if $holder.hosts }}, server auth{{ end }}]
   uris:

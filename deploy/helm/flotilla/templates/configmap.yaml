@@ -22,7 +22,7 @@ data:
       certificate: /etc/flotilla-tls/tls.crt
       key: /etc/flotilla-tls/tls.key
     {{- else }}
-    # Balancers pass on what operators ask for. The network policy keeps other pods away from the nodes.
+    # Balancers forward admin requests. The network policy keeps other pods away from the nodes.
     admin: any
     insecure: true
     {{- end }}

@@ -29,7 +29,7 @@ spec:
       {{- $file := ternary "tls" "monitor-prometheus" (eq (include "flotilla.tlsSource" $root) "certManager") }}
       scheme: https
       tlsConfig:
-        # Prometheus calls pods by address. Every certificate of a server has this name too.
+        # Prometheus scrapes pods by IP address, so verify a name that all server certificates have.
         serverName: localhost
         ca: {secret: {name: {{ . }}, key: ca.crt}}
         cert: {secret: {name: {{ . }}, key: {{ $file }}.crt}}

@@ -14,14 +14,14 @@ metadata:
 spec:
   serviceName: {{ $set }}
   replicas: {{ add $group.founders (default 0 $group.joiners) }}
-  # A new group needs all of its first nodes, so none may wait until another is ready.
+  # Start pods in parallel: a new group needs all its initial members to become ready.
   podManagementPolicy: Parallel
   updateStrategy:
     type: {{ $root.Values.node.updateStrategy }}
-  # Ready for this time before the next pod stops.
+  # How long a pod must be ready before the next one stops.
   minReadySeconds: 10
   revisionHistoryLimit: 5
-  # The data stays until somebody deletes the claims.
+  # Data is kept until the PVCs are deleted manually.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -125,7 +125,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: {{ max 1 (div (int $root.Values.node.startupSeconds) 5) }}
-          # For processes that hang; a node whose disk fails ends by itself. Two minutes, so that a slow network or disk does
+          # Detects hung processes; a node exits if its disk fails. Two minutes, so that a slow network or disk does
           # not restart all members at once.
           livenessProbe:
             httpGet: {path: /livez, port: http}
@@ -205,7 +205,7 @@ spec:
     - {name: grpc, port: 7001, targetPort: grpc}
     - {name: http, port: 8081, targetPort: http}
 ---
-# One pod of a group at a time: without two of three members it stops.
+# Evict one pod per group at a time: losing two of three members loses the quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -27,7 +27,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
-    // First of all: with a start cache the compiler is busy before this method begins.
+    // Must come first: with an AOT cache, the JIT compiler is busy before main starts.
     if (Boolean.getBoolean("flotilla.lowerCompiler")) {
       CompilerPriority.lower();
     }

@@ -55,7 +55,7 @@ public sealed interface Answer {
     }
   }
 
-  /** The value, read, or taken by a delete that returns it. */
+  /** A value returned by a read or a delete. */
   record Found(String value, long revision) implements Answer {
     @Override
     public String toString() {

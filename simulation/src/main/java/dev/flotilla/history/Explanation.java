@@ -18,8 +18,8 @@ import java.util.Set;
  * </ul>
  */
 final class Explanation {
-  private static final long MAX_STEPS_OF_A_TRIAL = 20_000;
-  private static final long MAX_STEPS_OF_ALL_TRIALS = 500_000;
+  private static final long MAX_TRIAL_STEPS = 20_000;
+  private static final long MAX_TOTAL_STEPS = 500_000;
 
   private final String key;
   private final List<Operation> operations;
@@ -55,9 +55,9 @@ final class Explanation {
     Operation culprit = byReturn.get(high);
     List<Operation> all = until(culprit.returnNanos());
     trialSteps = 0;
-    List<Operation> few = forget(all, culprit);
-    List<Operation> because = few.stream().filter(operation -> !operation.isOpen()).toList();
-    return new Verdict.Violation(key, culprit, because, text(all, few, culprit));
+    List<Operation> reduced = minimise(all, culprit);
+    List<Operation> because = reduced.stream().filter(operation -> !operation.isOpen()).toList();
+    return new Verdict.Violation(key, culprit, because, text(all, reduced, culprit));
   }
 
   /** The history as it was known at that moment. */
@@ -65,13 +65,13 @@ final class Explanation {
     List<Operation> known = new ArrayList<>();
     for (Operation operation : operations) {
       if (operation.callNanos() <= nanos) {
-        forgetUnless(operation.returnNanos() <= nanos, operation, known);
+        addKnownOrOpen(operation.returnNanos() <= nanos, operation, known);
       }
     }
     return known;
   }
 
-  private static void forgetUnless(boolean known, Operation operation, List<Operation> into) {
+  private static void addKnownOrOpen(boolean known, Operation operation, List<Operation> into) {
     if (known) {
       into.add(operation);
     } else if (!operation.action().isRead()) {
@@ -79,39 +79,37 @@ final class Explanation {
     }
   }
 
-  /**
-   * Removes halves first, then smaller and smaller pieces, so that a long history needs few trials.
-   */
-  private List<Operation> forget(List<Operation> all, Operation culprit) {
-    List<Operation> few = all;
+  /** Removes answers in ever smaller chunks, so that a long history needs few trials. */
+  private List<Operation> minimise(List<Operation> all, Operation culprit) {
+    List<Operation> reduced = all;
     for (int piece = Math.max(1, all.size() / 2); ; piece /= 2) {
       for (int from = 0; from < all.size(); from += piece) {
-        List<Operation> fewer =
-            without(few, all.subList(from, Math.min(all.size(), from + piece)), culprit);
-        if (isImpossible(fewer, allowance())) {
-          few = fewer;
+        List<Operation> candidate =
+            without(reduced, all.subList(from, Math.min(all.size(), from + piece)), culprit);
+        if (isImpossible(candidate, trialBudget())) {
+          reduced = candidate;
         }
       }
       if (piece == 1) {
-        return few;
+        return reduced;
       }
     }
   }
 
   private static List<Operation> without(
-      List<Operation> few, List<Operation> piece, Operation culprit) {
-    Set<Integer> gone = new HashSet<>();
-    piece.forEach(operation -> gone.add(operation.id()));
-    gone.remove(culprit.id());
-    List<Operation> fewer = new ArrayList<>();
-    for (Operation operation : few) {
-      forgetUnless(!gone.contains(operation.id()), operation, fewer);
+      List<Operation> reduced, List<Operation> piece, Operation culprit) {
+    Set<Integer> removedIds = new HashSet<>();
+    piece.forEach(operation -> removedIds.add(operation.id()));
+    removedIds.remove(culprit.id());
+    List<Operation> candidate = new ArrayList<>();
+    for (Operation operation : reduced) {
+      addKnownOrOpen(!removedIds.contains(operation.id()), operation, candidate);
     }
-    return fewer;
+    return candidate;
   }
 
-  private long allowance() {
-    return Math.min(MAX_STEPS_OF_A_TRIAL, MAX_STEPS_OF_ALL_TRIALS - trialSteps);
+  private long trialBudget() {
+    return Math.min(MAX_TRIAL_STEPS, MAX_TOTAL_STEPS - trialSteps);
   }
 
   private boolean isImpossible(List<Operation> operations, long maxSteps) {
@@ -121,21 +119,21 @@ final class Explanation {
     return result == Search.Result.IMPOSSIBLE;
   }
 
-  private String text(List<Operation> all, List<Operation> few, Operation culprit) {
+  private String text(List<Operation> all, List<Operation> reduced, Operation culprit) {
     long origin = all.getFirst().callNanos();
     StringBuilder text = new StringBuilder(512);
     text.append("not linearizable: key ").append(key).append("; no order explains the answer\n");
     text.append("  ").append(culprit.describe(origin)).append('\n');
     text.append("together with (milliseconds of call and return)\n");
-    for (Operation operation : few) {
+    for (Operation operation : reduced) {
       if (!operation.isOpen() && operation.id() != culprit.id()) {
         text.append("  ").append(operation.describe(origin)).append('\n');
       }
     }
-    long maybe = few.stream().filter(Operation::isOpen).count();
+    long openCount = reduced.stream().filter(Operation::isOpen).count();
     text.append("whatever became of ")
-        .append(maybe)
-        .append(maybe == 1 ? " other command" : " other commands")
+        .append(openCount)
+        .append(openCount == 1 ? " other command" : " other commands")
         .append(" that may or may not have taken effect by then; ")
         .append(all.size())
         .append(" operations until then in all");

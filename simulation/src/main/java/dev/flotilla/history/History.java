@@ -27,10 +27,10 @@ public final class History {
     rejectOverlaps(ordered);
     int kept = 0;
     for (Operation operation : ordered) {
-      boolean silent =
+      boolean irrelevant =
           operation.completion() instanceof Completion.Refused
               || (operation.isOpen() && operation.action().isRead());
-      if (!silent) {
+      if (!irrelevant) {
         byKey.computeIfAbsent(operation.key(), _ -> new ArrayList<>()).add(operation);
         kept++;
       }

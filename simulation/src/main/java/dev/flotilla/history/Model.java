@@ -41,7 +41,10 @@ sealed interface Model<S> permits RegisterModel, CollectionModel {
   /** The rank of answers that do not show one. */
   long UNRANKED = Long.MAX_VALUE;
 
-  /** Whether everything that can follow the other state can follow this one too. */
+  /**
+   * Whether every continuation that is possible from {@code other} is also possible from {@code
+   * state}.
+   */
   boolean covers(S state, S other);
 
   /** The model of the objects that have this action. */
@@ -53,10 +56,7 @@ sealed interface Model<S> permits RegisterModel, CollectionModel {
     };
   }
 
-  /**
-   * The error for an action or answer of another kind of object: the recording is wrong, not the
-   * run.
-   */
+  /** The error for an action or answer of the wrong object type, which is a recording bug. */
   static IllegalArgumentException unexpected(Object what) {
     return new IllegalArgumentException("does not belong to this kind of object: " + what);
   }

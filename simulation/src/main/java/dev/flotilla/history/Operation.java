@@ -35,9 +35,7 @@ public record Operation(
     return completion instanceof Completion.Open;
   }
 
-  /**
-   * The same operation without its answer. It allows everything that the answer allowed, and more.
-   */
+  /** The same operation with an unknown outcome, which is a weaker constraint. */
   Operation opened() {
     return ended(NEVER, Completion.OPEN);
   }
@@ -52,7 +50,7 @@ public record Operation(
         isOpen()
             ? "       ..."
             : String.format(Locale.ROOT, "%10.3f", (returnNanos - originNanos) / 1e6);
-    String told =
+    String outcome =
         switch (completion) {
           case Completion.Ok ok -> " -> " + ok.answer();
           case Completion.Refused _ -> " -> refused";
@@ -65,6 +63,6 @@ public record Operation(
         end,
         process,
         action,
-        told);
+        outcome);
   }
 }

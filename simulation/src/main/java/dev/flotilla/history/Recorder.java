@@ -8,11 +8,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the operations of clients. Thread-safe, and deterministic when a single thread uses it.
+ * Records the operations of clients. Thread-safe, and deterministic on a single thread.
  *
- * <p>Recorded times strictly increase, even where the clock does not. This does not falsify the
- * order: each time is taken under the recorder's lock, before the first byte of a call is sent or
- * after an answer is decoded.
+ * <p>Timestamps strictly increase, even if the clock does not. The real-time order is preserved:
+ * each timestamp is taken under the lock, before a request is sent or after its answer is decoded.
  */
 public final class Recorder {
 
@@ -52,10 +51,7 @@ public final class Recorder {
     return worker;
   }
 
-  /**
-   * The number of operations that the key may still have. Clients switch to another key before it
-   * is 0.
-   */
+  /** How many more operations the key allows. Clients switch keys before this reaches 0. */
   public synchronized int room(String key) {
     return bounds.maxOperationsPerKey() - operationsOf.getOrDefault(key, 0);
   }
@@ -65,13 +61,13 @@ public final class Recorder {
     List<Operation> all = new ArrayList<>(ended);
     for (Worker worker : workers) {
       if (worker.pending != null) {
-        all.add(worker.pending.begun);
+        all.add(worker.pending.operation);
       }
     }
     return new History(all);
   }
 
-  private long moment() {
+  private long nextTimestamp() {
     lastNanos = Math.max(monotonicNanos.getAsLong(), lastNanos + 1);
     return lastNanos;
   }
@@ -110,10 +106,10 @@ public final class Recorder {
           throw new IllegalStateException("no room for more operations on " + key);
         }
         operationsOf.merge(key, 1, Integer::sum);
-        Operation begun =
+        Operation operation =
             new Operation(
-                nextId++, process, key, action, moment(), Operation.NEVER, Completion.OPEN);
-        pending = new Pending(this, begun);
+                nextId++, process, key, action, nextTimestamp(), Operation.NEVER, Completion.OPEN);
+        pending = new Pending(this, operation);
         return pending;
       }
     }
@@ -122,12 +118,12 @@ public final class Recorder {
   /** An operation in flight. It ends exactly once. */
   public final class Pending {
     private final Worker worker;
-    private final Operation begun;
+    private final Operation operation;
     private boolean inDoubt;
 
-    private Pending(Worker worker, Operation begun) {
+    private Pending(Worker worker, Operation operation) {
       this.worker = worker;
-      this.begun = begun;
+      this.operation = operation;
     }
 
     /**
@@ -143,7 +139,7 @@ public final class Recorder {
     /** The operation took effect. Call this after the answer is decoded. */
     public void ok(Answer answer) {
       synchronized (Recorder.this) {
-        end(moment(), new Completion.Ok(answer));
+        end(nextTimestamp(), new Completion.Ok(answer));
       }
     }
 
@@ -153,7 +149,7 @@ public final class Recorder {
         if (inDoubt) {
           open();
         } else {
-          end(moment(), Completion.REFUSED);
+          end(nextTimestamp(), Completion.REFUSED);
         }
       }
     }
@@ -168,10 +164,10 @@ public final class Recorder {
 
     private void end(long returnNanos, Completion completion) {
       if (worker.pending != this) {
-        throw new IllegalStateException("operation " + begun.id() + " has ended already");
+        throw new IllegalStateException("operation " + operation.id() + " has ended already");
       }
       worker.pending = null;
-      ended.add(begun.ended(returnNanos, completion));
+      ended.add(operation.ended(returnNanos, completion));
     }
   }
 }

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * depth-first search with Lowe's memoization of (operations placed, state reached).
  *
  * <p>An operation can be next when no other unplaced operation returned before it was called.
- * Answered operations must all be placed. Open ones are optional, at any time after their call.
- * They are tried last, so that an undisturbed run is explained without them.
+ * Answered operations must all be placed. Open ones (outcome unknown) are optional, at any time
+ * after their call. They are tried last, because most runs do not need them.
  *
- * <p>Two optimisations never lose all explanations. First, a state is skipped when its rank is
- * above that of a remaining answer. Second, an open operation is not placed directly before an
- * operation that is possible without it: leaving it out allows at least the same continuations,
- * including placing it later.
+ * <p>Two pruning rules keep the search complete. First, a state is skipped when its rank is above
+ * that of a remaining answer. Second, an open operation is not placed directly before an operation
+ * that is possible without it: leaving it out allows at least the same continuations, including
+ * placing it later.
  *
  * @param <S> the model's state
  */
@@ -192,7 +192,7 @@ final class Search<S> {
       if (!isPlaced(i)) {
         Operation operation = operations.get(i);
         if (operation.callNanos() > firstReturn) {
-          break; // all that follow were called later still
+          break; // the rest were called even later
         }
         firstReturn = Math.min(firstReturn, operation.returnNanos());
         found[count++] = i;

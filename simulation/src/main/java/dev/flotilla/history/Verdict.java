@@ -12,7 +12,7 @@ public sealed interface Verdict {
   /**
    * The answers on every key can be explained.
    *
-   * @param steps of all searches
+   * @param steps total number of search steps
    */
   record Linearizable(int keys, int operations, long steps) implements Verdict {}
 

@@ -6,17 +6,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Compares what writers were told with a final read of all elements. It handles millions of
- * elements, where a search for linearizability handles hundreds. Thread-safe.
+ * Compares the reported outcomes of writes with a final read of all elements. Scales to millions of
+ * elements, while the linearizability search handles hundreds. Thread-safe.
  */
 public final class WriteLedger {
-  private enum Told {
+  private enum WriteOutcome {
     OK,
     REFUSED,
     OPEN
   }
 
-  private final Map<String, Told> told = new TreeMap<>();
+  private final Map<String, WriteOutcome> outcomes = new TreeMap<>();
 
   /**
    * @param lost acknowledged, but absent
@@ -37,32 +37,32 @@ public final class WriteLedger {
 
   /** The write was acknowledged. */
   public void acked(String element) {
-    tell(element, Told.OK);
+    recordOutcome(element, WriteOutcome.OK);
   }
 
   /** The write was refused and must never take effect. */
   public void refused(String element) {
-    tell(element, Told.REFUSED);
+    recordOutcome(element, WriteOutcome.REFUSED);
   }
 
   /** The outcome of the write is unknown. */
   public void open(String element) {
-    tell(element, Told.OPEN);
+    recordOutcome(element, WriteOutcome.OPEN);
   }
 
-  private synchronized void tell(String element, Told what) {
-    if (told.put(element, what) != null) {
+  private synchronized void recordOutcome(String element, WriteOutcome outcome) {
+    if (outcomes.put(element, outcome) != null) {
       throw new IllegalArgumentException(element + " was written twice");
     }
   }
 
   /** All elements that a client tried to write, ascending. */
   public synchronized List<String> elements() {
-    return List.copyOf(told.keySet());
+    return List.copyOf(outcomes.keySet());
   }
 
   public synchronized int ackedCount() {
-    return (int) told.values().stream().filter(Told.OK::equals).count();
+    return (int) outcomes.values().stream().filter(WriteOutcome.OK::equals).count();
   }
 
   /**
@@ -73,21 +73,21 @@ public final class WriteLedger {
     List<String> doubled = new ArrayList<>();
     List<String> revived = new ArrayList<>();
     List<String> strange = new ArrayList<>();
-    told.forEach((element, what) -> {
-      int there = times.getOrDefault(element, 0);
-      if (there > 1) {
+    outcomes.forEach((element, outcome) -> {
+      int occurrences = times.getOrDefault(element, 0);
+      if (occurrences > 1) {
         doubled.add(element);
       }
-      if (there == 0 && what == Told.OK) {
+      if (occurrences == 0 && outcome == WriteOutcome.OK) {
         lost.add(element);
       }
-      if (there > 0 && what == Told.REFUSED) {
+      if (occurrences > 0 && outcome == WriteOutcome.REFUSED) {
         revived.add(element);
       }
     });
     new TreeMap<>(times)
-        .forEach((element, there) -> {
-          if (there > 0 && !told.containsKey(element)) {
+        .forEach((element, occurrences) -> {
+          if (occurrences > 0 && !outcomes.containsKey(element)) {
             strange.add(element);
           }
         });

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param virtualNanos duration in virtual time
  * @param operations number of operations in the checked history
  * @param faults number of injected faults
- * @param lastEvents of each endpoint, oldest first
+ * @param lastEvents the last events of each endpoint, oldest first
  */
 public record RunResult(
     Scenario scenario,

@@ -14,12 +14,12 @@ import java.util.List;
  * Everything that is decided before a run begins. Equal scenarios give equal runs. A scenario with
  * fewer faults or clients is valid too, which allows shrinking.
  *
- * @param seed of all randomness within the run
- * @param store what all groups of the run hold
- * @param chaosMillis faults are injected from one second up to here; then all of them end
+ * @param seed the source of all randomness in the run
+ * @param store the state machine type of all groups
+ * @param chaosMillis when all faults end; injection starts at one second
  * @param driftPerMillion maximum drift of a machine's monotonic clock, in either direction
  * @param hiccupNanos maximum time that a thread with work waits for a processor
- * @param restartMillis until a process that ended by itself is started again
+ * @param restartMillis delay before a process that exited is restarted
  */
 public record Scenario(
     long seed,

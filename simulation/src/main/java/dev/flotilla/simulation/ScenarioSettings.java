@@ -26,9 +26,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/**
- * Configures a scenario's nodes: the real key-value state machine on an engine made for simulation.
- */
+/** Configures a scenario's nodes: the real state machines on an in-memory storage engine. */
 final class ScenarioSettings implements WorldSettings {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
@@ -36,7 +34,7 @@ final class ScenarioSettings implements WorldSettings {
   private static final long HOUR_MILLIS = 3_600_000L;
 
   /** Small, so that records are often evicted and read from the engine again. */
-  private static final int MIN_RECORD_BYTES = 8 << 10;
+  private static final int MIN_CACHE_BYTES = 8 << 10;
 
   private final Scenario scenario;
   private final Map<Integer, String> addresses = new TreeMap<>();
@@ -72,7 +70,7 @@ final class ScenarioSettings implements WorldSettings {
           new ReplicaSpec(
               group,
               "g" + group,
-              founders(host.id(), group),
+              initialMembers(host.id(), group),
               !host.hasLostDisk(),
               MAX_COMMAND_BYTES,
               directory -> host.watch(group, machine(host, group, directory))));
@@ -97,11 +95,11 @@ final class ScenarioSettings implements WorldSettings {
     return new WriteBackEngine(
         new InMemoryEngine(host.disk(), directory, memtableBytes()),
         flushExecutor(),
-        recordBytes(),
+        cacheBytes(),
         scannedPrefix);
   }
 
-  /** Steps are small, so that most removals take several. */
+  /** Uses a small cleanup step, so that most cleanups need several steps. */
   private static MvccSettings mvccSettings(WorkloadPlan plan) {
     return new MvccSettings(
         4 << 10,
@@ -121,9 +119,9 @@ final class ScenarioSettings implements WorldSettings {
     return 256L << DeterministicRandom.below(random.roll(78, 0), 6);
   }
 
-  /** From smaller than most batches to rarely full. */
-  private int recordBytes() {
-    return MIN_RECORD_BYTES << DeterministicRandom.below(random.roll(80, 0), 5);
+  /** A random write-back cache size, from smaller than a typical batch to rarely full. */
+  private int cacheBytes() {
+    return MIN_CACHE_BYTES << DeterministicRandom.below(random.roll(80, 0), 5);
   }
 
   /**
@@ -135,7 +133,7 @@ final class ScenarioSettings implements WorldSettings {
   }
 
   /** The initial members. Empty for a node that joins later. */
-  private Membership founders(int node, int group) {
+  private Membership initialMembers(int node, int group) {
     SortedSet<Integer> first = scenario.topology().members(group);
     return first.contains(node) ? Membership.ofVoters(first) : Membership.EMPTY;
   }
@@ -157,8 +155,8 @@ final class ScenarioSettings implements WorldSettings {
 
   @Override
   public long driftPerMillion(int node) {
-    int most = scenario.driftPerMillion();
-    return most == 0 ? 0 : DeterministicRandom.below(random.roll(77, node), 2L * most + 1) - most;
+    int maxDrift = scenario.driftPerMillion();
+    return maxDrift == 0 ? 0 : DeterministicRandom.below(random.roll(77, node), 2L * maxDrift + 1) - maxDrift;
   }
 
   @Override

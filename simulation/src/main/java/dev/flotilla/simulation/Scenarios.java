@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Draws scenarios. Sizes are tiny, so that conditions that are rare in production (a full segment,
- * a snapshot, a full session window) are common here.
+ * Generates random scenarios. Limits are tiny, so that rare production events (a full segment, a
+ * snapshot, a full session window) are common.
  */
 public final class Scenarios {
   private static final long MILLIS = 1_000_000L;
@@ -70,20 +70,20 @@ public final class Scenarios {
   }
 
   private static RaftOptions raft(SplittableRandom random) {
-    RaftOptions usual = RaftOptions.DEFAULT;
+    RaftOptions defaults = RaftOptions.DEFAULT;
     return new RaftOptions(
-        usual.heartbeatNanos(),
-        usual.electionTimeoutMinNanos(),
-        usual.electionTimeoutMaxNanos(),
-        usual.leaderLostElectionNanos(),
+        defaults.heartbeatNanos(),
+        defaults.electionTimeoutMinNanos(),
+        defaults.electionTimeoutMaxNanos(),
+        defaults.leaderLostElectionNanos(),
         256 << random.nextInt(4),
         2 << 10 << random.nextInt(4),
         1 + random.nextInt(8),
         1 << 10 << random.nextInt(6),
         1 << 10 << random.nextInt(6),
-        usual.transferTimeoutNanos(),
+        defaults.transferTimeoutNanos(),
         random.nextBoolean(),
-        usual.leaseMarginNanos(),
+        defaults.leaseMarginNanos(),
         random.nextBoolean());
   }
 
@@ -135,7 +135,7 @@ public final class Scenarios {
         1 << random.nextInt(4));
   }
 
-  /** What groups hold, and the faults that a run may have. */
+  /** Selects the state machine type and the allowed faults. */
   public enum Profile {
     SWARM(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
     CALM(Store.KV, EnumSet.noneOf(Fault.Kind.class), false),

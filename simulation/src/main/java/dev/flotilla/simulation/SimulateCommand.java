@@ -78,7 +78,7 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--as-it-is",
       description = "Report a failing run as it is, without looking for a smaller one.")
-  private boolean asItIs;
+  private boolean noShrink;
 
   @Option(names = "--hash", description = "Print each run's trace hash.")
   private boolean hash;
@@ -163,7 +163,7 @@ public final class SimulateCommand implements Callable<Integer> {
   private void report(RunResult result, PrintWriter out) {
     out.printf("%nseed %d fails: %s%n", result.scenario().seed(), result.violation());
     out.flush();
-    RunResult smallest = asItIs ? result : new Shrinker(result, out::println).shrink();
+    RunResult smallest = noShrink ? result : new Shrinker(result, out::println).shrink();
     new FailureReport(smallest, profile).print(out);
   }
 

@@ -27,18 +27,15 @@ public final class Simulation {
   private static final long CLIENTS_START_NANOS = 500 * NANOS_PER_MILLI;
 
   /** Clients continue for this long after all faults ended. */
-  private static final long AFTERMATH_NANOS = 1_000 * NANOS_PER_MILLI;
+  private static final long LOAD_AFTER_FAULTS_NANOS = 1_000 * NANOS_PER_MILLI;
 
   /** Time limit for convergence after all faults ended. */
   private static final long RECOVERY_NANOS = 30_000 * NANOS_PER_MILLI;
 
   /** Several election timeouts, in which no term may grow. */
-  private static final long REST_NANOS = 4_000 * NANOS_PER_MILLI;
+  private static final long STABLE_TERMS_NANOS = 4_000 * NANOS_PER_MILLI;
 
-  /**
-   * Keys that expire still create entries. Within this time, there is a moment with no entry in
-   * flight.
-   */
+  /** Time limit for replicas to reach the same index, while expiring keys still add entries. */
   private static final long LAST_ENTRIES_NANOS = 5_000 * NANOS_PER_MILLI;
 
   private static final long POLL_NANOS = 50 * NANOS_PER_MILLI;
@@ -137,7 +134,7 @@ public final class Simulation {
     Timeline time = world.timeline();
     nemesis.healEverything();
     long healed = time.nowNanos();
-    runUntil(healed + AFTERMATH_NANOS);
+    runUntil(healed + LOAD_AFTER_FAULTS_NANOS);
     workload.stop();
     while (world.violation() == null && !convergence.isComplete()) {
       if (time.nowNanos() > healed + RECOVERY_NANOS) {
@@ -147,7 +144,7 @@ public final class Simulation {
     }
     workload.beginFinalRead();
     long terms = convergence.terms();
-    runUntil(time.nowNanos() + REST_NANOS);
+    runUntil(time.nowNanos() + STABLE_TERMS_NANOS);
     if (world.violation() == null) {
       if (!workload.isFinalReadComplete()) {
         throw new Violation(

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 final class SpaceTimeDiagram {
   private static final int WIDTH = 22;
 
-  /** Events that are frequent and tell little. */
+  /** Frequent events that would clutter the diagram. */
   private static final Set<String> OMITTED = new TreeSet<>(List.of("loop", "applier", "snapshots"));
 
   private final List<Trace.Event> events;
@@ -34,12 +34,12 @@ final class SpaceTimeDiagram {
             .toList();
   }
 
-  void print(PrintWriter out, int most) {
+  void print(PrintWriter out, int maxRows) {
     StringBuilder head = new StringBuilder(String.format(Locale.ROOT, "%12s  ", "ms"));
     endpoints.forEach(id -> head.append(column(Trace.name(id))));
     out.println(head);
     List<String> rows = rows();
-    rows.subList(Math.max(0, rows.size() - most), rows.size()).forEach(out::println);
+    rows.subList(Math.max(0, rows.size() - maxRows), rows.size()).forEach(out::println);
   }
 
   private List<String> rows() {

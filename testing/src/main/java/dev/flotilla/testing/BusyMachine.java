@@ -6,8 +6,8 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Lets tests wait long for what they await. It happens at once on an idle machine, but builds run
- * on busy ones. JUnit finds this listener by itself.
+ * Raises Awaitility's default timeout, because builds run on busy machines. JUnit loads this
+ * listener through the ServiceLoader.
  */
 public final class BusyMachine implements TestExecutionListener {
   @Override

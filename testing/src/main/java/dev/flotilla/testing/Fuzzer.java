@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Gives a parser inputs that are nearly valid. The parser may throw the exceptions that are allowed
- * and no others, may log no stack trace, and has a limit of time and memory for each input.
+ * A mutation fuzzer for parsers. The parser must throw only allowed exceptions, log no stack trace,
+ * and stay within time and memory limits for each input.
  *
- * <p>A target gets a fixed number of inputs, always the same. {@code -Dflotilla.fuzz.seconds=60}
- * gives it other inputs for that long, and {@code -Dflotilla.fuzz.seed=N} those of a certain run. A
- * failure names the input in Base64; {@link #example(byte[])} makes it a test for ever.
+ * <p>By default, the seed and the number of inputs are fixed. {@code -Dflotilla.fuzz.seconds=60}
+ * runs with a new seed for that long, and {@code -Dflotilla.fuzz.seed=N} replays a run. A failure
+ * prints the input in Base64; pass it to {@link #example(byte[])} as a regression test.
  */
 public final class Fuzzer {
   private static final int INPUTS = 2_000;
@@ -36,7 +36,7 @@ public final class Fuzzer {
 
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-  /** Reads an input. An {@link AssertionError} says that it did something wrong with it. */
+  /** The code under test. Throws {@link AssertionError} to report a wrong result. */
   public interface Parser {
     void parse(byte[] input) throws Exception;
   }
@@ -49,7 +49,7 @@ public final class Fuzzer {
   private int inputs = INPUTS;
 
   private volatile long tried;
-  private volatile long startedNanos;
+  private volatile long inputStartNanos;
   private volatile byte[] current = {};
   private volatile Throwable failure;
 
@@ -61,7 +61,7 @@ public final class Fuzzer {
     return new Fuzzer(name);
   }
 
-  /** Adds a valid input, or one that once was a problem. */
+  /** Adds a valid input or a regression case to the corpus. */
   public Fuzzer example(byte[] input) {
     examples.add(input);
     return this;
@@ -74,13 +74,13 @@ public final class Fuzzer {
     return this;
   }
 
-  /** The parser's own exception. */
+  /** Allows an exception type that the parser uses to reject input. */
   public Fuzzer allow(Class<? extends Exception> exception) {
     allowed.add(exception);
     return this;
   }
 
-  /** The number of inputs of a short run, for a parser that is slow. */
+  /** Overrides the default number of inputs, for slow parsers. */
   public Fuzzer inputs(int count) {
     inputs = count;
     return this;
@@ -94,11 +94,11 @@ public final class Fuzzer {
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     System.setOut(new PrintStream(log, true, StandardCharsets.UTF_8));
     try {
-      startedNanos = System.nanoTime();
-      long beganNanos = startedNanos;
+      inputStartNanos = System.nanoTime();
+      long runStartNanos = inputStartNanos;
       Thread thread = Thread.ofPlatform().daemon().name("fuzz").start(() -> tryAll(parser, log));
       while (!thread.join(Duration.ofMillis(200))) {
-        if (System.nanoTime() - startedNanos > MAX_NANOS) {
+        if (System.nanoTime() - inputStartNanos > MAX_NANOS) {
           AssertionError stuck = new AssertionError("it does not end");
           stuck.setStackTrace(thread.getStackTrace());
           throw failed(stuck);
@@ -107,7 +107,7 @@ public final class Fuzzer {
       if (failure != null) {
         throw failed(failure);
       }
-      report(System.nanoTime() - beganNanos);
+      report(System.nanoTime() - runStartNanos);
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     } finally {
@@ -131,7 +131,7 @@ public final class Fuzzer {
       }
       while (SECONDS > 0 ? System.nanoTime() < endNanos : tried < inputs) {
         byte[] input = mutator.next();
-        // An input that is refused for a new reason is a better origin of others.
+        // Add an input to the corpus if it reaches a new error path.
         if (known.add(tryOne(parser, input, log))) {
           mutator.add(input);
         }
@@ -141,11 +141,11 @@ public final class Fuzzer {
     }
   }
 
-  /** Returns where the input was refused; empty when it was not. */
+  /** Returns the exception's type and top stack frames; empty if the input was accepted. */
   private String tryOne(Parser parser, byte[] input, ByteArrayOutputStream log) throws Exception {
     current = input;
     tried++;
-    startedNanos = System.nanoTime();
+    inputStartNanos = System.nanoTime();
     long cpuNanos = THREADS.getCurrentThreadCpuTime();
     long allocatedBytes = THREADS.getCurrentThreadAllocatedBytes();
     String refused = "";
@@ -173,7 +173,7 @@ public final class Fuzzer {
     return refused;
   }
 
-  /** Adds a line about a long run. */
+  /** Appends the statistics of a timed run to the report file. */
   private void report(long nanos) {
     if (SECONDS == 0) {
       return;

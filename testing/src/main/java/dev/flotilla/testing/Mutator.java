@@ -8,14 +8,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** Makes inputs that are nearly valid: copies of examples with up to four changes. */
+/** Generates fuzz inputs by applying up to four mutations to an example. */
 final class Mutator {
   private static final int MAX_BYTES = 64 << 10;
   private static final int MAX_PIECE = 32;
   private static final int MAX_REPETITIONS = 2_000;
   private static final int MAX_EXAMPLES = 1_000;
 
-  /** What parsers treat specially: separators, escapes, half characters, other spellings. */
+  /** Tokens that parsers treat specially: separators, escapes and malformed encodings. */
   private static final List<byte[]> TOKENS =
       List.of(
           latin("\r\n"),
@@ -70,7 +70,7 @@ final class Mutator {
           "\u00fc".getBytes(StandardCharsets.UTF_8),
           "\ud83d\ude00".getBytes(StandardCharsets.UTF_8));
 
-  /** Where the number types end. */
+  /** Bit widths at which numeric types overflow. */
   private static final int[] WIDTHS = {7, 8, 15, 16, 31, 32, 53, 63, 64, 100};
 
   private final Random random;
@@ -85,7 +85,7 @@ final class Mutator {
     return text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** Makes this input the origin of others. */
+  /** Adds an input to the corpus. */
   void add(byte[] example) {
     if (examples.size() < MAX_EXAMPLES) {
       examples.add(example);
@@ -150,7 +150,7 @@ final class Mutator {
     return all.toByteArray();
   }
 
-  /** Replaces the next number in digits by one at the end of a type's range. */
+  /** Replaces the next decimal number with a boundary value. */
   private byte[] withDecimal(byte[] input, int from) {
     int begin = from;
     while (begin < input.length && !isDigit(input[begin])) {
@@ -160,17 +160,17 @@ final class Mutator {
     while (end < input.length && isDigit(input[end])) {
       end++;
     }
-    return replaced(input, begin, end, latin(extreme().toString()));
+    return replaced(input, begin, end, latin(boundaryValue().toString()));
   }
 
   private static boolean isDigit(byte b) {
     return b >= '0' && b <= '9';
   }
 
-  /** Overwrites 1, 2, 4 or 8 bytes with such a number, in either byte order. */
+  /** Overwrites 1, 2, 4 or 8 bytes with a boundary value, in either byte order. */
   private byte[] withBinary(byte[] input, int from) {
     int width = Math.min(1 << random.nextInt(4), input.length - from);
-    long value = extreme().longValue();
+    long value = boundaryValue().longValue();
     boolean littleEndian = random.nextBoolean();
     byte[] copy = input.clone();
     for (int i = 0; i < width; i++) {
@@ -179,7 +179,7 @@ final class Mutator {
     return copy;
   }
 
-  private BigInteger extreme() {
+  private BigInteger boundaryValue() {
     BigInteger end = BigInteger.ONE.shiftLeft(WIDTHS[random.nextInt(WIDTHS.length)]);
     BigInteger value = end.add(BigInteger.valueOf(random.nextInt(3) - 1));
     return switch (random.nextInt(4)) {

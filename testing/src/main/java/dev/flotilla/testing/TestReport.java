@@ -14,9 +14,9 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * What a module's tests show: how many ran, which were skipped and why, figures that a measurement
- * publishes by JUnit's {@code TestReporter}, and what a failed one and its class had printed and
- * logged. JUnit finds this listener by itself.
+ * Prints a module's test summary: counts, skipped tests with reasons, and {@code TestReporter}
+ * entries. Captures all other output and prints it only when a test fails. JUnit loads this
+ * listener through the ServiceLoader.
  */
 public final class TestReport implements TestExecutionListener {
   private static final int MAX_BYTES = 256 * 1024;
@@ -26,11 +26,11 @@ public final class TestReport implements TestExecutionListener {
   private final PrintStream err = System.err;
   private final AtomicInteger passed = new AtomicInteger();
   private final AtomicInteger failed = new AtomicInteger();
-  private long beganNanos;
+  private long startNanos;
 
   @Override
   public void testPlanExecutionStarted(TestPlan plan) {
-    beganNanos = System.nanoTime();
+    startNanos = System.nanoTime();
     PrintStream kept = new PrintStream(recent, true, StandardCharsets.UTF_8);
     System.setOut(kept);
     System.setErr(kept);
@@ -45,7 +45,7 @@ public final class TestReport implements TestExecutionListener {
         Path.of("").toAbsolutePath().getFileName(),
         passed.get(),
         failed.get(),
-        (System.nanoTime() - beganNanos) / 1_000_000_000);
+        (System.nanoTime() - startNanos) / 1_000_000_000);
   }
 
   @Override
@@ -80,7 +80,7 @@ public final class TestReport implements TestExecutionListener {
     }
   }
 
-  /** The last bytes written, at least half of the limit. */
+  /** Keeps the most recent output, at least {@code MAX_BYTES / 2} of it. */
   private static final class Recent extends OutputStream {
     private ByteArrayOutputStream older = new ByteArrayOutputStream();
     private ByteArrayOutputStream newer = new ByteArrayOutputStream();

@@ -1,8 +1,7 @@
 /**
- * What the tests of every module run with. Maven compiles this folder into each module's tests.
+ * Test support that Maven compiles into every module's tests.
  *
- * <p>{@code mvn verify} runs the classes named {@code *Test}, unless they have the tag {@code
- * slow}; {@code mvn verify -Pfull} also runs those named {@code *IT}: whatever is slow or needs
- * tools of its own.
+ * <p>{@code mvn verify} runs the {@code *Test} classes without the tag {@code slow}. {@code mvn
+ * verify -Pfull} also runs the {@code *IT} classes, which are slow or need external tools.
  */
 package dev.flotilla.testing;

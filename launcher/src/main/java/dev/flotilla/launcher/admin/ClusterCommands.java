@@ -79,7 +79,6 @@ public interface ClusterCommands {
     }
   }
 
-  /** 5 when any group takes no writes. */
   private static int exitCode(boolean serves) {
     return serves ? ExitCode.DONE : ExitCode.NO_QUORUM;
   }
@@ -133,13 +132,13 @@ public interface ClusterCommands {
     if (!answer.document().has("groups")) {
       throw CommandFailure.failed(answer.detail(), "Is it a balancer of this version?");
     }
-    List<String> sick = new ArrayList<>();
+    List<String> unhealthy = new ArrayList<>();
     Table table = new Table("GROUP", "HEALTH", ">TOOK", "LEADER", ">TERM", "");
     for (JsonNode group : answer.document().path("groups")) {
       boolean ok = group.path("ok").asBoolean(false);
       String name = group.path("group").asString("?");
       if (!ok) {
-        sick.add(name);
+        unhealthy.add(name);
       }
       table.row(
           name,
@@ -150,11 +149,11 @@ public interface ClusterCommands {
           group.path("message").asString(""));
     }
     String conclusion =
-        sick.isEmpty()
+        unhealthy.isEmpty()
             ? terminal().green("Every group takes writes.")
-            : terminal().red("Took no write: " + String.join(", ", sick));
+            : terminal().red("Took no write: " + String.join(", ", unhealthy));
     options.print(terminal(), answer.document(), table.text(terminal()), "", conclusion);
-    return exitCode(sick.isEmpty());
+    return exitCode(unhealthy.isEmpty());
   }
 
   @Command(
@@ -253,12 +252,12 @@ public interface ClusterCommands {
     boolean serves = true;
     Deque<String> shown = new ArrayDeque<>();
     try (ClusterConnection cluster = options.connect(Duration.ofMillis(900), false)) {
-      for (long looks = 1; count == 0 || looks <= count; looks++) {
+      for (long polls = 1; count == 0 || polls <= count; polls++) {
         ClusterView view = cluster.look();
         ClusterTable table = new ClusterTable(cluster.config(), view, false);
         serves = table.isServing();
         // The first view contains all events from before the command started.
-        List<ClusterEvent> events = looks == 1 ? List.of() : view.events();
+        List<ClusterEvent> events = polls == 1 ? List.of() : view.events();
         if (options.json()) {
           Map<String, @Nullable Object> document = table.document();
           document.put("changes", events.stream().map(ClusterEvent::text).toList());
@@ -266,7 +265,7 @@ public interface ClusterCommands {
         } else {
           show(table.text(terminal(), options.cluster().argument()), events, shown);
         }
-        if (count == 0 || looks < count) {
+        if (count == 0 || polls < count) {
           Thread.sleep(every);
         }
       }
@@ -275,15 +274,15 @@ public interface ClusterCommands {
   }
 
   private void show(String table, List<ClusterEvent> events, Deque<String> shown) {
-    List<String> news =
+    List<String> eventLines =
         events.stream()
             .map(event -> ClusterTable.time(event.atMillis()) + "  " + event.text())
             .toList();
     if (!terminal().isInteractive()) {
-      news.forEach(terminal()::line);
+      eventLines.forEach(terminal()::line);
       return;
     }
-    shown.addAll(news);
+    shown.addAll(eventLines);
     while (shown.size() > 12) {
       shown.removeFirst();
     }

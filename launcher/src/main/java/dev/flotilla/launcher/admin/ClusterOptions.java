@@ -10,7 +10,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
-/** Options of commands that ask the nodes of a cluster. */
+/** Options of commands that contact the nodes directly. */
 public final class ClusterOptions {
   @Mixin private ClusterOption cluster = new ClusterOption();
 
@@ -31,7 +31,7 @@ public final class ClusterOptions {
   /**
    * Connects to the cluster's nodes.
    *
-   * @param timeout of one {@link ClusterConnection#look}
+   * @param timeout time limit for one {@link ClusterConnection#look}
    * @throws CommandFailure when no cluster runs from the data directory
    */
   ClusterConnection connect(Duration timeout, boolean stateHash) {

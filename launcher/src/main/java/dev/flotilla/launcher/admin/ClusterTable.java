@@ -68,7 +68,7 @@ public final class ClusterTable {
   /**
    * The table, followed by what is wrong and what to do about it.
    *
-   * @param arguments that make a suggested command address this cluster
+   * @param arguments options that select this cluster, appended to suggested commands
    */
   public String text(Terminal terminal, String arguments) {
     Table table =
@@ -85,18 +85,18 @@ public final class ClusterTable {
             withHash ? "STATE HASH" : "");
     for (Row row : rows()) {
       Member member = row.member();
-      boolean isSilent = member.state() == State.UNREACHABLE;
+      boolean isUnreachable = member.state() == State.UNREACHABLE;
       table.row(
           config.nodeName(member.node().id()),
           row.group().name(),
           row.group().kind().text(),
-          isSilent ? new Cell(member.problem(), terminal::red) : role(terminal, member.state()),
-          isSilent ? "" : member.replica().getTerm(),
-          isSilent ? "" : member.replica().getCommitIndex(),
-          isSilent ? "" : member.replica().getAppliedIndex(),
-          isSilent ? "" : lag(row),
-          isSilent ? "" : member.node().status().getPid(),
-          withHash && !isSilent ? hash(member) : "");
+          isUnreachable ? new Cell(member.problem(), terminal::red) : role(terminal, member.state()),
+          isUnreachable ? "" : member.replica().getTerm(),
+          isUnreachable ? "" : member.replica().getCommitIndex(),
+          isUnreachable ? "" : member.replica().getAppliedIndex(),
+          isUnreachable ? "" : lag(row),
+          isUnreachable ? "" : member.node().status().getPid(),
+          withHash && !isUnreachable ? hash(member) : "");
     }
     return "%s%n%n%s".formatted(table.text(terminal), advice(terminal, diagnosis, arguments));
   }
@@ -106,7 +106,7 @@ public final class ClusterTable {
     return String.format(Locale.ROOT, "%tT", millis);
   }
 
-  /** Each finding with the commands to paste, then the conclusion. */
+  /** Formats each finding with its suggested commands, then the conclusion. */
   static String advice(Terminal terminal, Diagnosis diagnosis, String arguments) {
     List<String> lines = new ArrayList<>();
     for (Finding finding : diagnosis.findings()) {

@@ -29,11 +29,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code flotilla init}: tells the nodes of a new cluster that it is new.
+ * {@code flotilla init}: bootstraps the nodes of a new cluster.
  *
- * <p>Those of the group {@code meta} are told last, and its first election needs all of them. So if
- * {@code meta} has data, all nodes were told, and another call changes nothing. If this command is
- * interrupted before, the next call completes it.
+ * <p>The nodes of the group {@code meta} are bootstrapped last, and its first election needs all of
+ * them. So if {@code meta} has data, all nodes are bootstrapped and another run changes nothing. If
+ * a run is interrupted before that point, the next run completes it.
  */
 @Command(
     name = "init",
@@ -53,7 +53,7 @@ import picocli.CommandLine.Option;
 public final class InitCommand implements Callable<Integer> {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
   private static final long PAUSE_MILLIS = 100;
-  private static final String ONE_FILE = "Give all nodes the same cluster file.";
+  private static final String SAME_FILE_ADVICE = "Give all nodes the same cluster file.";
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
@@ -75,9 +75,9 @@ public final class InitCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     ClusterConfig config = options.cluster().config();
     try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
-      boolean begins = !awaitNodes(config, cluster);
-      if (begins) {
-        requireOneFile(config, cluster);
+      boolean isNew = !awaitNodes(config, cluster);
+      if (isNew) {
+        requireSameClusterFile(config, cluster);
         Optional<String> elsewhere = groupThatLivesElsewhere(config, cluster.look());
         if (elsewhere.isPresent()) {
           throw refused(
@@ -89,16 +89,16 @@ public final class InitCommand implements Callable<Integer> {
         }
         begin(config, cluster);
       }
-      // Also of a cluster that has begun: if one node still had data of an earlier cluster, the
-      // others wait for more of its kind.
-      awaitLeaders(config, cluster, begins);
+      // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,
+      // and then the empty nodes never elect a leader.
+      awaitLeaders(config, cluster, isNew);
       String message =
-          begins
+          isNew
               ? "Cluster %s has begun: %d nodes, groups %s."
                   .formatted(
                       config.clusterId(), config.nodes().size(), Group.names(config.groups(), " "))
               : "Cluster %s has begun before; nothing was changed.".formatted(config.clusterId());
-      options.print(terminal, Json.object("cluster", config.clusterId(), "begun", begins), message);
+      options.print(terminal, Json.object("cluster", config.clusterId(), "begun", isNew), message);
       return ExitCode.DONE;
     }
   }
@@ -106,17 +106,17 @@ public final class InitCommand implements Callable<Integer> {
   /**
    * Waits until all nodes answer.
    *
-   * @return whether the cluster has begun; then some nodes may be missing
+   * @return whether the cluster is already initialised; in that case some nodes may be down
    */
   private boolean awaitNodes(ClusterConfig config, ClusterConnection cluster)
       throws InterruptedException {
     ClusterView last =
         Poller.SYSTEM.poll(
             cluster::look,
-            view -> noneLeft("waiting for ", missing(config, view)) || hasBegun(config, view),
+            view -> noneLeft("waiting for ", missing(config, view)) || isInitialised(config, view),
             timeout,
             PAUSE_MILLIS);
-    if (hasBegun(config, last)) {
+    if (isInitialised(config, last)) {
       return true;
     }
     List<String> missing = missing(config, last);
@@ -133,7 +133,7 @@ public final class InitCommand implements Callable<Integer> {
     return false;
   }
 
-  /** Shows the names as progress. */
+  /** Shows the remaining names as progress, and returns whether none remain. */
   private boolean noneLeft(String prefix, List<String> names) {
     terminal.progress(prefix + String.join(", ", names));
     return names.isEmpty();
@@ -153,7 +153,7 @@ public final class InitCommand implements Callable<Integer> {
         .toList();
   }
 
-  private static boolean hasBegun(ClusterConfig config, ClusterView view) {
+  private static boolean isInitialised(ClusterConfig config, ClusterView view) {
     return view.group(meta(config).id()).filter(group -> group.commitIndex() > 0).isPresent();
   }
 
@@ -161,8 +161,8 @@ public final class InitCommand implements Callable<Integer> {
     return config.groups().stream().filter(Group::isMeta).findFirst().orElseThrow();
   }
 
-  /** With different files, two nodes could begin a group of the same name side by side. */
-  private void requireOneFile(ClusterConfig config, ClusterConnection cluster) {
+  /** With different cluster files, two nodes could bootstrap the same group independently. */
+  private void requireSameClusterFile(ClusterConfig config, ClusterConnection cluster) {
     Layout ours = RingSlots.layout(config);
     List<String> addresses = List.copyOf(config.grpcAddresses().values());
     try (LayoutSources sources = new LayoutSources(addresses, cluster.network(), null)) {
@@ -173,13 +173,13 @@ public final class InitCommand implements Callable<Integer> {
           throw refused(
               "%s belongs to the cluster %s, not to %s."
                   .formatted(node, theirs.clusterId(), ours.clusterId()),
-              ONE_FILE);
+              SAME_FILE_ADVICE);
         }
         if (!theirs.slots().owners().equals(ours.slots().owners())
             || !placement(theirs).equals(placement(ours))) {
           throw refused(
               node + " runs with another cluster file: its groups, or their nodes, are not these.",
-              ONE_FILE);
+              SAME_FILE_ADVICE);
         }
       }
     } catch (CompletionException e) {
@@ -193,19 +193,19 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   /**
-   * A group whose first nodes are all without data while later members have it. If they were told
-   * that it is new, they would elect a leader and begin it a second time, beside the other (H50).
-   * One first node that has not forgotten the group prevents that.
+   * Finds a group whose initial members have all lost their data while later members still have it.
+   * Bootstrapping the initial members would create a second copy of the group with its own leader
+   * (H50). That cannot happen while one initial member still has its data.
    */
   static Optional<String> groupThatLivesElsewhere(ClusterConfig config, ClusterView view) {
     return config.groups().stream()
         .filter(group -> view.group(group.id()).filter(g -> g.commitIndex() > 0).isPresent())
-        .filter(group -> group.nodes().stream().noneMatch(node -> knows(view, node, group.id())))
+        .filter(group -> group.nodes().stream().noneMatch(node -> hasMembership(view, node, group.id())))
         .map(Group::name)
         .findFirst();
   }
 
-  private static boolean knows(ClusterView view, int node, int group) {
+  private static boolean hasMembership(ClusterView view, int node, int group) {
     return view.node(node).stream()
         .flatMap(found -> found.status().getReplicasList().stream())
         .anyMatch(replica -> replica.getGroup() == group && replica.getMembersCount() > 0);
@@ -241,7 +241,7 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
-  private void awaitLeaders(ClusterConfig config, ClusterConnection cluster, boolean begins)
+  private void awaitLeaders(ClusterConfig config, ClusterConnection cluster, boolean isNew)
       throws InterruptedException {
     List<String> without =
         Poller.SYSTEM.poll(
@@ -251,7 +251,7 @@ public final class InitCommand implements Callable<Integer> {
             PAUSE_MILLIS);
     if (!without.isEmpty()) {
       throw CommandFailure.noQuorum(
-          (begins
+          (isNew
                   ? "All nodes have been told to begin, but there is no leader yet of "
                   : "The cluster has begun before; nothing was changed. But there is no leader of ")
               + String.join(", ", without)

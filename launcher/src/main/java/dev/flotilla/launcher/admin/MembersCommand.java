@@ -104,25 +104,25 @@ public final class MembersCommand implements Callable<Integer> {
     Table table = new Table("GROUP", "NODE", "PART", "ADDRESS", ">LAG", ">HEARD");
     for (Group each : groups) {
       for (Member member : each.members()) {
-        String part = part(each, member);
-        Long heard = member.sinceContactMillis();
+        String role = role(each, member);
+        Long contactMillis = member.sinceContactMillis();
         table.row(
             each.name(),
             config.nodeName(member.node().id()),
-            switch (part) {
-              case "leader" -> new Cell(part, terminal::green);
-              case "voter" -> part;
-              default -> new Cell(part, terminal::yellow);
+            switch (role) {
+              case "leader" -> new Cell(role, terminal::green);
+              case "voter" -> role;
+              default -> new Cell(role, terminal::yellow);
             },
             member.node().address(),
             member.lag(),
-            heard == null ? "" : heard + " ms");
+            contactMillis == null ? "" : contactMillis + " ms");
       }
     }
     return table;
   }
 
-  private static String part(Group group, Member member) {
+  private static String role(Group group, Member member) {
     if (member.equals(group.leader())) {
       return member.leaving() ? "leader, leaving" : "leader";
     }
@@ -144,7 +144,7 @@ public final class MembersCommand implements Callable<Integer> {
     return Json.object(
         "node", config.nodeName(member.node().id()),
         "id", member.node().id(),
-        "part", part(group, member),
+        "part", role(group, member),
         "address", member.node().address(),
         "lag", member.lag(),
         "sinceContactMillis", member.sinceContactMillis());

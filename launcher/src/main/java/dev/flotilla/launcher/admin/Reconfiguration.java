@@ -38,10 +38,7 @@ final class Reconfiguration implements AutoCloseable {
   private static final long PAUSE_MILLIS = 200;
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * Added to the catch-up time: for finding leaders, and for the steps after the new member caught
-   * up.
-   */
+  /** Extra time for finding leaders and for the steps that follow the catch-up. */
   private static final Duration GRACE = Duration.ofSeconds(20);
 
   private final Terminal terminal;
@@ -159,7 +156,7 @@ final class Reconfiguration implements AutoCloseable {
     return members.voters().stream().anyMatch(member -> member.node().id() == node);
   }
 
-  private boolean isReached(Group members) {
+  private boolean isComplete(Group members) {
     return !members.changing()
         && (added == 0 || isVoter(members, added))
         && (removed == 0 || members.member(removed).isEmpty());
@@ -195,11 +192,11 @@ final class Reconfiguration implements AutoCloseable {
       Group now = look();
       Member leader = now.leader();
       if (leader != null) {
-        if (isReached(now)) {
+        if (isComplete(now)) {
           printDone(now);
           return ExitCode.DONE;
         }
-        if (ask(leader, catchUp, Duration.ofNanos(deadline - System.nanoTime()))) {
+        if (sendChange(leader, catchUp, Duration.ofNanos(deadline - System.nanoTime()))) {
           printDone(look());
           return ExitCode.DONE;
         }
@@ -220,7 +217,7 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   /** Sends the request to the leader. Returns whether the change is complete; false = try again. */
-  private boolean ask(Member leader, Duration catchUp, Duration left) {
+  private boolean sendChange(Member leader, Duration catchUp, Duration left) {
     ChangeMembersProgress last;
     try {
       last =

@@ -22,7 +22,7 @@ public final class StateComparison {
   /** Indexes kept per group. Replicas do not return to older ones. */
   private static final int MAX_INDEXES = 10_000;
 
-  private static final class Seen {
+  private static final class GroupHashes {
     final Set<String> nodes = new TreeSet<>();
     final Set<String> compared = new TreeSet<>();
     final Set<String> differing = new TreeSet<>();
@@ -47,9 +47,9 @@ public final class StateComparison {
       List<String> differing,
       List<String> notCompared) {}
 
-  private final Map<String, Seen> groups = new TreeMap<>();
+  private final Map<String, GroupHashes> groups = new TreeMap<>();
 
-  /** Polls the replicas until the comparison is complete. Returns false when the time is over. */
+  /** Polls the replicas until the comparison is complete. Returns false on timeout. */
   public boolean poll(ClusterConnection cluster, Duration timeout) throws InterruptedException {
     // During the pause, followers learn the latest commit index and apply up to it.
     return Poller.SYSTEM.until(
@@ -78,7 +78,7 @@ public final class StateComparison {
    * @param hash null = the replica reported none
    */
   void add(String group, String node, long index, @Nullable String hash) {
-    Seen seen = groups.computeIfAbsent(group, none -> new Seen());
+    GroupHashes seen = groups.computeIfAbsent(group, none -> new GroupHashes());
     seen.nodes.add(node);
     if (hash == null) {
       return;
@@ -121,7 +121,7 @@ public final class StateComparison {
     return groups.entrySet().stream().map(each -> verdict(each.getKey(), each.getValue())).toList();
   }
 
-  private static Verdict verdict(String group, Seen seen) {
+  private static Verdict verdict(String group, GroupHashes seen) {
     List<String> differing = List.copyOf(seen.differing);
     List<String> same = seen.compared.stream().filter(node -> !differing.contains(node)).toList();
     List<String> rest = seen.nodes.stream().filter(node -> !seen.compared.contains(node)).toList();

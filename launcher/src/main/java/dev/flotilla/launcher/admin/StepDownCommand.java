@@ -45,7 +45,7 @@ public final class StepDownCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
 
   @Parameters(paramLabel = "GROUP|NODE", description = "As in g1, or n1.")
-  private String who = "";
+  private String target = "";
 
   private final Terminal terminal;
 
@@ -55,17 +55,17 @@ public final class StepDownCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    // Only the cluster file knows the names of nodes. A balancer knows groups.
+    // Node names need the cluster file, so with a balancer URL the argument must be a group.
     if (options.cluster().balancer().isPresent()) {
-      return ofGroup();
+      return stepDownGroup();
     }
     ClusterConfig cluster = options.cluster().config();
-    Optional<ClusterConfig.Node> node = cluster.node(who);
-    return node.isPresent() ? ofNode(cluster, node.get()) : ofGroup();
+    Optional<ClusterConfig.Node> node = cluster.node(target);
+    return node.isPresent() ? stepDownNode(cluster, node.get()) : stepDownGroup();
   }
 
-  private int ofGroup() {
-    KvClient.Reply reply = options.client().post("/api/step-down", Map.of("group", who));
+  private int stepDownGroup() {
+    KvClient.Reply reply = options.client().post("/api/step-down", Map.of("group", target));
     if (!reply.document().has("done")) {
       throw new CommandFailure(
           switch (reply.status()) {
@@ -82,7 +82,7 @@ public final class StepDownCommand implements Callable<Integer> {
     return done ? ExitCode.DONE : ExitCode.NO_QUORUM;
   }
 
-  private int ofNode(ClusterConfig config, ClusterConfig.Node node) {
+  private int stepDownNode(ClusterConfig config, ClusterConfig.Node node) {
     try (ClusterConnection cluster = new ClusterConnection(config, TIMEOUT, false)) {
       TransferLeadershipReply reply =
           cluster
@@ -94,22 +94,22 @@ public final class StepDownCommand implements Callable<Integer> {
               .join()
               .orElseThrow(() ->
                   CommandFailure.failed(
-                      who + " does not answer; it may have transferred its leaderships.",
+                      target + " does not answer; it may have transferred its leaderships.",
                       "See: flotilla status"));
       List<Transfer> transfers = reply.getTransfersList();
       if (options.json()) {
         terminal.line(Json.text(new StatusDocuments(config, node).transfers(reply)));
       } else if (transfers.isEmpty()) {
-        terminal.line(who + " leads no group; nothing was done");
+        terminal.line(target + " leads no group; nothing was done");
       } else {
         for (Transfer transfer : transfers) {
-          // Without a group, the node refused the command itself.
+          // Group 0 means that the node rejected the whole request.
           String group =
               transfer.getGroup() == 0 ? "" : config.groupName(transfer.getGroup()) + ": ";
           terminal.line(
               transfer.getDone()
                   ? "%s%s transferred leadership to %s"
-                      .formatted(group, who, config.nodeName(transfer.getLeader()))
+                      .formatted(group, target, config.nodeName(transfer.getLeader()))
                   : terminal.red(group + transfer.getMessage()));
         }
       }

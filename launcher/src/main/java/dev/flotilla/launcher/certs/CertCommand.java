@@ -30,7 +30,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code flotilla cert}: the certificates of a cluster, in the folder that its file names. */
+/** {@code flotilla cert}: manages the certificates in a cluster's TLS directory. */
 @Command(
     name = "cert",
     synopsisSubcommandLabel = "COMMAND",
@@ -69,7 +69,7 @@ public final class CertCommand implements Runnable {
     throw new ParameterException(spec.commandLine(), "Which command?");
   }
 
-  /** The cluster file, and the folder it names or should name. */
+  /** The cluster configuration and its certificate directory, configured or default. */
   private record Target(ClusterConfig config, CertificateFolder certificates) {
     static Target of(ClusterOptions options) {
       ClusterConfig config = options.cluster().config();
@@ -180,16 +180,16 @@ public final class CertCommand implements Runnable {
     } else {
       Map<String, X509Certificate> issued = target.certificates.issued();
       issued.keySet().retainAll(files(target, holders, issued));
-      for (Map.Entry<String, X509Certificate> one : issued.entrySet()) {
-        List<CertificateIdentity> identities = CertificateIdentity.of(one.getValue());
+      for (Map.Entry<String, X509Certificate> entry : issued.entrySet()) {
+        List<CertificateIdentity> identities = CertificateIdentity.of(entry.getValue());
         if (!identities.isEmpty()) {
           CertificateIdentity identity = identities.getFirst();
-          Set<String> addresses = addresses(one.getValue());
+          Set<String> addresses = addresses(entry.getValue());
           CertificateNames.all(target.config).stream()
               .filter(holder -> holder.identity().equals(identity))
               .forEach(holder -> addresses.addAll(holder.addresses()));
-          target.certificates.issue(one.getKey(), identity, addresses, days.lifetime(), now);
-          made.add(one.getKey());
+          target.certificates.issue(entry.getKey(), identity, addresses, days.lifetime(), now);
+          made.add(entry.getKey());
         }
       }
     }
@@ -244,9 +244,9 @@ public final class CertCommand implements Runnable {
     for (X509Certificate authority : target.certificates.authorities()) {
       add(table, documents, CertificateFolder.CA, authority, false, now);
     }
-    for (Map.Entry<String, X509Certificate> one : target.certificates.issued().entrySet()) {
-      boolean revoked = target.certificates.isRevoked(one.getValue());
-      add(table, documents, one.getKey(), one.getValue(), revoked, now);
+    for (Map.Entry<String, X509Certificate> entry : target.certificates.issued().entrySet()) {
+      boolean revoked = target.certificates.isRevoked(entry.getValue());
+      add(table, documents, entry.getKey(), entry.getValue(), revoked, now);
     }
     options.print(terminal, Json.object("certificates", documents), table.text(terminal));
     return ExitCode.DONE;
@@ -290,7 +290,7 @@ public final class CertCommand implements Runnable {
       throws IOException {
     Target target = Target.withAuthority(options);
     if (holder.equals(CertificateFolder.CA)) {
-      requireNoEarlier(target.certificates);
+      requireAllSignedByCurrentCa(target.certificates);
       target.certificates.forgetEarlierAuthorities();
     } else {
       String file = files(target, List.of(holder), target.certificates.issued()).getFirst();
@@ -312,13 +312,13 @@ public final class CertCommand implements Runnable {
     return ExitCode.DONE;
   }
 
-  /** Whoever has a certificate of an earlier authority would be locked out. */
-  private static void requireNoEarlier(CertificateFolder certificates) throws IOException {
-    X509Certificate present = certificates.authorities().getFirst();
+  /** Fails if an earlier CA signed a current certificate: its holder would be locked out. */
+  private static void requireAllSignedByCurrentCa(CertificateFolder certificates) throws IOException {
+    X509Certificate currentCa = certificates.authorities().getFirst();
     List<String> earlier =
         certificates.issued().entrySet().stream()
-            .filter(one ->
-                !one.getValue().getIssuerX500Principal().equals(present.getSubjectX500Principal()))
+            .filter(entry ->
+                !entry.getValue().getIssuerX500Principal().equals(currentCa.getSubjectX500Principal()))
             .map(Map.Entry::getKey)
             .toList();
     if (!earlier.isEmpty()) {

@@ -42,23 +42,22 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** Signs certificates and lists of revoked ones. All keys are ECDSA on P-256. */
+/** Signs certificates and revocation lists (CRLs). All keys are ECDSA on P-256. */
 record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   private static final Duration LIFETIME = Duration.ofDays(3_650);
 
-  /** The other machines' clocks may be behind. */
+  /** Certificates are backdated by this much, because other clocks may be behind. */
   private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
   private static final String SIGNATURE = "SHA256withECDSA";
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** A certificate and its key. */
   record Issued(X509Certificate certificate, PrivateKey key) {}
 
   static CertificateAuthority create(String cluster, Instant now) {
     KeyPair pair = keys();
     BigInteger serial = serial();
-    // The name of each authority is its own, so that certificates tell which one signed them.
+    // Each CA gets a unique name, so a certificate's issuer identifies the CA.
     X500Name name =
         new X500NameBuilder(BCStyle.INSTANCE)
             .addRDN(BCStyle.O, cluster)
@@ -87,7 +86,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   }
 
   /**
-   * @param addresses host names and IP addresses at which the holder serves; empty = it serves none
+   * @param addresses the server's host names and IP addresses; empty for a client certificate
    */
   Issued issue(
       CertificateIdentity identity, Collection<String> addresses, Duration lifetime, Instant now) {
@@ -142,15 +141,15 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
     return NetUtil.isValidIpV4Address(address) || NetUtil.isValidIpV6Address(address);
   }
 
-  /** The same address in another spelling would stand there twice. */
+  /** Normalises IP addresses, so that different spellings do not produce duplicates. */
   private static String canonical(String address) {
     return isIp(address) ? InetAddress.ofLiteral(address).getHostAddress() : address;
   }
 
   /**
-   * The list of revoked certificates with some more.
+   * Returns a new CRL with the given certificates added.
    *
-   * @param before null = none yet
+   * @param before the previous CRL; null = none
    */
   X509CRL revoke(Collection<X509Certificate> revoked, @Nullable X509CRL before, Instant now) {
     try {
@@ -187,7 +186,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
     }
   }
 
-  /** Positive and of 16 bytes; RFC 5280 allows 20. */
+  /** A random positive serial number of 16 bytes; RFC 5280 allows 20. */
   private static BigInteger serial() {
     return new BigInteger(126, RANDOM).setBit(126);
   }

@@ -34,10 +34,9 @@ import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folder in which a cluster's certificates are made: {@code ca.crt} with the trusted
- * authorities, the signing one first, {@code ca.key}, {@code ca.crl}, and {@code NAME.crt} and
- * {@code NAME.key} of each holder. Files are replaced as a whole, so that running processes never
- * read half of one.
+ * A cluster's certificate directory: {@code ca.crt} (the trusted CAs, the signing CA first), {@code
+ * ca.key}, {@code ca.crl}, and {@code NAME.crt} and {@code NAME.key} for each holder. Files are
+ * replaced atomically, because running processes reload them.
  */
 public final class CertificateFolder {
   public static final String CA = "ca";
@@ -46,7 +45,7 @@ public final class CertificateFolder {
   private static final String KEY = ".key";
   private static final String REVOKED = ".crl";
 
-  /** Replaced certificates that are valid still, to revoke them too. */
+  /** Keeps replaced certificates until they expire, so that they can still be revoked. */
   private static final String REPLACED = "replaced.pem";
 
   private static final Duration EXPIRES_SOON = Duration.ofDays(30);
@@ -77,7 +76,7 @@ public final class CertificateFolder {
     return certificate.getNotAfter().toInstant().isBefore(at);
   }
 
-  /** For a cluster of {@code flotilla up}, whose authority is here. Does nothing without TLS. */
+  /** Creates missing certificates for a {@code flotilla up} cluster. Does nothing without TLS. */
   public static void createLocal(ClusterConfig config, Supplier<List<CertificateNames>> holders)
       throws IOException {
     ClusterConfig.Tls tls = config.security().tls();
@@ -88,11 +87,10 @@ public final class CertificateFolder {
   }
 
   /**
-   * Makes the certificates that do not exist yet or expire within a month, and the authority if
-   * there is none.
+   * Issues the certificates that are missing or expire within a month. Creates the CA if needed.
    *
-   * @param addresses further ones of each holder
-   * @return the names of the new files, without ending
+   * @param addresses additional addresses for each certificate
+   * @return the names of the new files, without extension
    */
   public List<String> createMissing(
       ClusterConfig config,
@@ -116,10 +114,7 @@ public final class CertificateFolder {
     return made;
   }
 
-  /**
-   * Makes an authority that signs from now on. Earlier ones stay trusted until {@link
-   * #forgetEarlierAuthorities}.
-   */
+  /** Creates a new signing CA. Earlier CAs stay trusted until {@link #forgetEarlierAuthorities}. */
   public void createAuthority(String cluster, Instant now) throws IOException {
     PrivateDirectory.create(folder);
     CertificateAuthority authority = CertificateAuthority.create(cluster, now);
@@ -141,7 +136,7 @@ public final class CertificateFolder {
   }
 
   /**
-   * @throws IOException also when the authority's key is not here, as on the machines of nodes
+   * @throws IOException if the CA key is invalid or missing, as it is on the nodes' machines
    */
   private CertificateAuthority authority() throws IOException {
     Path file = folder.resolve(CA + KEY);
@@ -155,9 +150,9 @@ public final class CertificateFolder {
   }
 
   /**
-   * Makes a certificate and its key, and replaces earlier ones of this name.
+   * Issues a certificate with a new key, replacing existing files of this name.
    *
-   * @param addresses host names and IP addresses at which the holder serves
+   * @param addresses the server's host names and IP addresses
    */
   public void issue(
       String name,
@@ -197,7 +192,7 @@ public final class CertificateFolder {
     return Files.exists(file) && Files.size(file) > 0 ? certificates(file) : List.of();
   }
 
-  /** Adds the holder's certificates, also replaced ones, to the list of revoked ones. */
+  /** Adds the holder's current and replaced certificates to the CRL. */
   public void revoke(String name, Instant now) throws IOException {
     X509Certificate certificate = certificate(name);
     CertificateAuthority authority = authority();
@@ -226,9 +221,7 @@ public final class CertificateFolder {
     write(CA + REVOKED, lists, false);
   }
 
-  /**
-   * Whether a replaced certificate of the holder is neither revoked nor of a forgotten authority.
-   */
+  /** Whether the holder has a replaced certificate that is unrevoked and from a trusted CA. */
   boolean hasValidPredecessor(String name) throws IOException {
     X509Certificate present = certificate(name);
     List<X500Principal> trusted =

@@ -16,17 +16,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Holders of certificates as people name them: {@code n1}, {@code balancer}, {@code admin}, or
- * {@code ROLE/NAME} as in {@code user/anna}.
+ * The file name, identity and addresses for a certificate holder. The command line specifies a
+ * holder as {@code n1}, {@code balancer}, {@code admin}, or {@code ROLE/NAME} as in {@code
+ * user/anna}.
  *
- * @param file name of its files, without ending
- * @param addresses where it serves, from the cluster file
+ * @param file base name of the certificate and key files
+ * @param addresses the server's host names and IP addresses, from the cluster file
  */
 public record CertificateNames(String file, CertificateIdentity identity, Set<String> addresses) {
-  /** Every server may be called from its own machine. */
+  /** Added to every server certificate, so that local connections work. */
   private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
 
-  /** Every process of the cluster file, and the first operator. */
+  /** The default holders: every node, the balancer and {@code admin}. */
   public static List<CertificateNames> all(ClusterConfig config) {
     List<CertificateNames> all = new ArrayList<>();
     config.nodes().forEach(node -> all.add(of(config, node.name())));
@@ -36,7 +37,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   }
 
   /**
-   * @throws CommandFailure when nobody can have this name
+   * @throws CommandFailure when the name is not a valid holder
    */
   public static CertificateNames of(ClusterConfig config, String name) {
     Optional<ClusterConfig.Node> node = config.node(name);

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The token of the user {@code root}. A secured cluster of {@code flotilla up} gets it at its first
- * start, and from then on everybody needs a token or a certificate. The cluster knows its hash
- * only; the token itself is in a file that nobody else on the machine can read.
+ * Creates the token of the user {@code root} at the first start of {@code flotilla up --secure}.
+ * From then on, every request needs a token or a certificate. The cluster stores only the hash; the
+ * token goes to a file that only its owner can read.
  */
 public final class RootToken {
   /** The group {@code meta}, which keeps the users, may elect its leader after the others. */
@@ -28,15 +28,15 @@ public final class RootToken {
   private RootToken() {}
 
   /**
-   * Does nothing when the token was made before, also if access has been disabled since.
+   * Does nothing if the token file exists, even if access control was disabled later.
    *
-   * @return a warning for the user when there is no token now
+   * @return a warning if the token could not be created
    */
   public static Optional<String> createMissing(ClusterConfig config)
       throws IOException, InterruptedException {
     ClusterConfig.Tls tls = config.security().tls();
     if (tls == null
-        || config.balancer().access() != null // its users are in a file of its own
+        || config.balancer().access() != null // users come from an access file
         || Files.exists(tls.directory().resolve(ClusterFile.ROOT_TOKEN))) {
       return Optional.empty();
     }

@@ -1,4 +1,4 @@
-/** The cluster's own certificate authority: makes, renews, lists and revokes certificates. */
+/** The built-in certificate authority (CA): issues, renews, lists and revokes certificates. */
 @NullMarked
 package dev.flotilla.launcher.certs;
 

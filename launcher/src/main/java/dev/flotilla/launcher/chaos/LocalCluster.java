@@ -46,7 +46,7 @@ public final class LocalCluster implements LocalNodes {
             .filter(known -> known.name().equals(node))
             .findFirst()
             .orElseThrow(() -> new RefusedException("the cluster has no node of this name"));
-    String who = node + " (pid " + entry.pid() + ")";
+    String label = node + " (pid " + entry.pid() + ")";
     return switch (action) {
       case PARTITION -> network(cluster, entry, "partition", " is cut off from the other nodes");
       case HEAL -> network(cluster, entry, "heal", " reaches the other nodes again");
@@ -57,15 +57,15 @@ public final class LocalCluster implements LocalNodes {
         if (!process.destroyForcibly()) {
           throw new RefusedException(node + " could not be killed");
         }
-        yield who + " was killed";
+        yield label + " was killed";
       }
       case PAUSE -> {
         send("-STOP", process(cluster, entry));
-        yield who + " was paused: it is there and does nothing";
+        yield label + " was paused: it is there and does nothing";
       }
       case RESUME -> {
         send("-CONT", process(cluster, entry));
-        yield who + " goes on";
+        yield label + " goes on";
       }
     };
   }

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Connections to the nodes of a cluster file, and to nodes that these report. */
+/** Connections to the nodes in a cluster file, and to other nodes discovered through them. */
 public final class ClusterConnection implements AutoCloseable {
   private final ClusterConfig config;
   private final List<GroupView> groups;
@@ -34,9 +34,9 @@ public final class ClusterConnection implements AutoCloseable {
   private final AtomicBoolean looked = new AtomicBoolean();
 
   /**
-   * @param timeout of one {@link #look}
+   * @param timeout time limit for one {@link #look}
    * @param stateHash whether replicas hash their state, which reads all of it
-   * @throws CommandFailure when the cluster has TLS and the certificate of an operator is missing
+   * @throws CommandFailure when the cluster uses TLS and the admin certificate is missing
    */
   public ClusterConnection(ClusterConfig config, Duration timeout, boolean stateHash) {
     this.config = config;
@@ -45,12 +45,12 @@ public final class ClusterConnection implements AutoCloseable {
     this.network = new Network(1).with(credentials);
     this.admin = new GrpcClusterAdmin(network);
     SlotTable slots = RingSlots.genesis(config);
-    this.groups = config.groups().stream().map(group -> known(config, slots, group)).toList();
+    this.groups = config.groups().stream().map(group -> initialView(config, slots, group)).toList();
     this.monitor =
         new ClusterMonitor(admin, System::currentTimeMillis, timeout, stateHash, config::nodeName);
   }
 
-  private static GroupView known(ClusterConfig config, SlotTable slots, ClusterConfig.Group group) {
+  private static GroupView initialView(ClusterConfig config, SlotTable slots, ClusterConfig.Group group) {
     return new GroupView(
         group.id(),
         group.name(),
@@ -64,15 +64,14 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /**
-   * Requests the status of all nodes in parallel. If the first look times out, it is repeated: on a
-   * busy machine this process needs all that time to load its classes and connect, and would report
-   * an outage.
+   * Requests the status of all nodes in parallel. The first call retries once after a timeout: on a
+   * busy machine, loading classes and connecting can take that long and would look like an outage.
    */
   public ClusterView look() {
     boolean first = !looked.getAndSet(true);
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     ClusterView view = lookOnce();
-    return first && System.nanoTime() - began >= timeout.toNanos() ? lookOnce() : view;
+    return first && System.nanoTime() - startNanos >= timeout.toNanos() ? lookOnce() : view;
   }
 
   private ClusterView lookOnce() {

@@ -23,11 +23,11 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * @param launcherPid the process that supervises the cluster, or contains it
  * @param processes whether every node is a process of its own
- * @param startedMillis since 1970
+ * @param startedMillis start time in epoch milliseconds
  * @param configuration path of the cluster file
  * @param groups names of the groups that the keys are spread over
  * @param nodeArguments arguments of each node besides the cluster file, as in {@code --set x=y}
- * @param certificates the folder with the certificates; null = the ports speak plain text
+ * @param certificates the certificate directory; null = no TLS
  */
 public record ClusterFile(
     String cluster,
@@ -49,7 +49,7 @@ public record ClusterFile(
 
   public static final String NAME = "cluster.json";
 
-  /** In the folder of the certificates. */
+  /** Name of the root token's file in the certificate directory. */
   public static final String ROOT_TOKEN = "root.token";
 
   /**
@@ -68,8 +68,8 @@ public record ClusterFile(
   /**
    * @param pid 0 while the process is down
    * @param http host:port
-   * @param etcd host:port for etcd's clients; null = none
-   * @param etcdProblem why there is none although one was wanted; null = no problem
+   * @param etcd host:port of the etcd API; null = none
+   * @param etcdProblem why the etcd port could not be opened; null = no problem
    */
   public record BalancerEntry(
       long pid, String http, @Nullable String etcd, @Nullable String etcdProblem) {
@@ -78,7 +78,7 @@ public record ClusterFile(
     }
   }
 
-  /** A file of something else, or of another version, may lack what is read here. */
+  /** Rejects missing fields, as in a file from another program or version. */
   private static void requireAll(@Nullable Object... values) {
     if (Arrays.asList(values).contains(null)) {
       throw new IllegalArgumentException("a value is missing");
@@ -93,13 +93,13 @@ public record ClusterFile(
     return (certificates == null ? "http://" : "https://") + address;
   }
 
-  /** What an operator's commands prove themselves with; empty = the ports speak plain text. */
+  /** The admin client certificate; empty without TLS. */
   public Optional<CertificateFiles> adminFiles() {
     return Optional.ofNullable(certificates)
         .map(folder -> ClusterConfig.Tls.in(Path.of(folder)).files(ProcessCredentials.ADMIN));
   }
 
-  /** The file with the token of the user {@code root}; empty when this cluster has made none. */
+  /** The file with the token of the user {@code root}; empty if there is none. */
   public Optional<Path> rootToken() {
     return Optional.ofNullable(certificates)
         .map(folder -> Path.of(folder).resolve(ROOT_TOKEN))

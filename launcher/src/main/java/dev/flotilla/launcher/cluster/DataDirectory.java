@@ -39,13 +39,13 @@ public final class DataDirectory {
   /** The file of {@link DirectoryLock}. */
   static final String LOCK_NAME = "LOCK";
 
-  /** Held while the cluster file is changed, also by others than the directory's launcher. */
+  /** Lock file for changes to the cluster file, by the launcher or by joining nodes. */
   private static final String CONFIG_LOCK_NAME = CONFIG_NAME + ".lock";
 
-  /** Nodes that join together take that lock in turn, each in a JVM that has just started. */
+  /** Long, because several joining nodes may queue for the lock, each in a cold JVM. */
   private static final Duration CONFIG_LOCK_TIMEOUT = Duration.ofMinutes(1);
 
-  /** For a launcher that is stopping, or whose children have just died. */
+  /** How long to wait for a stopping launcher to release the directory. */
   public static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
 
   private static final long LOCK_RETRY_MILLIS = 50;
@@ -177,14 +177,14 @@ public final class DataDirectory {
     }
   }
 
-  /** Compares the groups that flags describe. */
+  /** Fails if the flags ask for different KV groups or members than the stored cluster has. */
   private void requireSameShape(ClusterConfig stored, ClusterConfig wanted) {
-    String was = shape(stored);
-    String would = shape(wanted);
-    if (!was.equals(would)) {
+    String storedShape = shape(stored);
+    String wantedShape = shape(wanted);
+    if (!storedShape.equals(wantedShape)) {
       throw CommandFailure.badConfiguration(
           "%s holds cluster %s with %s, but the flags ask for %s."
-              .formatted(path, stored.clusterId(), was, would),
+              .formatted(path, stored.clusterId(), storedShape, wantedShape),
           "Start it as it was (--groups %d --nodes-per-group %d%s), choose another --data-dir, or"
                   .formatted(
                       stored.groups(GroupKind.KV).size(),
@@ -196,10 +196,10 @@ public final class DataDirectory {
 
   /** The {@code --nodes} flag that describes this cluster; empty when groups share no nodes. */
   private static String nodesFlag(ClusterConfig stored) {
-    List<Integer> places =
+    List<Integer> replicaNodes =
         stored.groups(GroupKind.KV).stream().flatMap(group -> group.nodes().stream()).toList();
-    long nodes = places.stream().distinct().count();
-    return nodes == places.size() ? "" : " --nodes " + nodes;
+    long nodes = replicaNodes.stream().distinct().count();
+    return nodes == replicaNodes.size() ? "" : " --nodes " + nodes;
   }
 
   private static String shape(ClusterConfig config) {

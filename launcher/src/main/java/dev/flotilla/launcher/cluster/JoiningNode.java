@@ -105,7 +105,7 @@ public record JoiningNode(
     return config.nodes().getLast().id() + 1;
   }
 
-  /** The first free port from the one that the node's id implies. */
+  /** Reserves the first free port at or after {@code base + offset}. */
   private static HostPort takePort(HostPort base, int offset, Set<Integer> taken) {
     int first = base.port() + offset;
     for (int port = first; port > 0 && port <= 65_535 && port < first + MAX_PORTS_TRIED; port++) {

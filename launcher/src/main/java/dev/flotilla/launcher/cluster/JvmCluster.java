@@ -108,9 +108,9 @@ public final class JvmCluster implements RunningCluster {
             budget,
             (name, share) -> !nodes.containsKey(name) || end(nodes.get(name), share.toMillis()));
     if (orderly) {
-      // After an incomplete stop, nodes may still use these; the end of the process releases them.
+      // Only after a clean stop: otherwise nodes may still be using the shared resources.
       shared.close();
-      nodes.clear(); // their caches are a good part of the heap
+      nodes.clear(); // frees their large caches
     }
     return orderly;
   }

@@ -33,12 +33,12 @@ public final class Poller {
     return poll(done::getAsBoolean, Boolean::booleanValue, atMost, everyMillis);
   }
 
-  /** Returns the first value that is accepted, or the last one when the time is over. */
+  /** Returns the first accepted value, or the last value on timeout. */
   public <T> T poll(Supplier<T> read, Predicate<T> accept, Duration atMost, long everyMillis)
       throws InterruptedException {
-    long began = nanoTime();
+    long startNanos = nanoTime();
     T value = read.get();
-    while (!accept.test(value) && nanoTime() - began < atMost.toNanos()) {
+    while (!accept.test(value) && nanoTime() - startNanos < atMost.toNanos()) {
       sleeper.sleep(everyMillis);
       value = read.get();
     }

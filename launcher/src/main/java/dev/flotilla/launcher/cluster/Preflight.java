@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks before a start, so that no partial start has to be undone. */
+/** Checks that run before a start, so that it does not fail halfway. */
 public final class Preflight {
-  /** With less, logs and state engines would soon fill the disk. */
+  /** With less free space, the logs and RocksDB would soon fill the disk. */
   static final long MIN_FREE_BYTES = 256L << 20;
 
   private Preflight() {}
 
-  /** The addresses of all processes but for etcd's clients, by use. */
+  /** All listen addresses except the etcd ports, keyed by purpose. */
   static Map<String, HostPort> addresses(ClusterConfig config) {
     Map<String, HostPort> all = new LinkedHashMap<>();
     all.put("balancer http", config.balancer().listen());
@@ -41,10 +41,10 @@ public final class Preflight {
   }
 
   /**
-   * Refuses to serve everybody who reaches an address, unless that is wanted.
+   * Requires TLS or {@code --insecure} for every non-loopback address.
    *
-   * @param wanted addresses by use
-   * @throws CommandFailure naming an address that other machines reach, when there is no TLS
+   * @param wanted listen addresses, keyed by purpose
+   * @throws CommandFailure naming the first unprotected address
    */
   public static void requireProtected(ClusterConfig config, Map<String, HostPort> wanted) {
     if (config.security().tls() != null || config.security().insecure()) {
@@ -98,7 +98,7 @@ public final class Preflight {
     }
   }
 
-  /** As in {@code held by pid 7 (java)}; empty when the address is free. */
+  /** Describes the port's owner, as in {@code held by pid 7 (java)}; empty if it is free. */
   public static Optional<String> holder(HostPort address) {
     return canBind(address)
         ? Optional.empty()

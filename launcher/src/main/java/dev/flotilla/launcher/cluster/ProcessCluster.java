@@ -33,7 +33,7 @@ public final class ProcessCluster implements RunningCluster {
   /**
    * @param configFile the cluster file for the children
    * @param extraArguments passed to each child, as in {@code --set x=y}
-   * @param balancerArguments passed to the balancer after them
+   * @param balancerArguments additional arguments for the balancer
    * @param script the start script, which sets the JVM options
    */
   public ProcessCluster(
@@ -91,7 +91,7 @@ public final class ProcessCluster implements RunningCluster {
   void onExit(BiConsumer<String, Process> listener) {
     for (Map.Entry<String, Process> child : children.entrySet()) {
       Process process = child.getValue();
-      // One that has ended is reported before this returns: the start fails right afterwards.
+      // Report a dead child synchronously, because the start fails right after this call.
       CompletableFuture<Process> exit =
           process.isAlive() ? process.onExit() : CompletableFuture.completedFuture(process);
       exit.thenAccept(ended -> {

@@ -37,19 +37,19 @@ public record Readiness(ClusterView view, List<String> missing) {
   }
 
   /**
-   * Polls until the cluster is ready, the timeout is over, or waiting is pointless.
+   * Polls until the cluster is ready, the timeout expires, or the wait is cancelled.
    *
-   * @param pointless checked between polls
+   * @param cancelled checked between polls
    * @param progress receives a text that names what is missing
    */
   public static Readiness await(
-      ClusterConfig config, Duration timeout, BooleanSupplier pointless, Consumer<String> progress)
+      ClusterConfig config, Duration timeout, BooleanSupplier cancelled, Consumer<String> progress)
       throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
       while (true) {
         Readiness found = of(config, cluster.look());
-        if (found.serves() || pointless.getAsBoolean() || System.nanoTime() - deadline >= 0) {
+        if (found.serves() || cancelled.getAsBoolean() || System.nanoTime() - deadline >= 0) {
           return found;
         }
         progress.accept("waiting for " + String.join(", ", found.missing));

@@ -15,16 +15,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Load of all kinds on a cluster whose JVMs record what they load and which methods are hot. With
- * that start cache later starts compile these methods first.
+ * The training run for the JVM's AOT cache (the "start cache"). Sends mixed load to a cluster whose
+ * JVMs record loaded classes and hot methods. Later starts compile these methods first.
  */
 public final class Rehearsal {
-  /** A JVM writes its record when it ends. */
+  /** Long, because each JVM writes its recording on exit. */
   public static final Duration STOP_BUDGET = Duration.ofMinutes(2);
 
   private static final int CONNECTIONS = 32;
 
-  /** The JVM calls a method hot after 5,000 calls. Every round makes six requests. */
+  /** A method becomes hot after 5,000 calls. Each round sends six requests. */
   private static final int ROUNDS = 8_000;
 
   private static final Duration MAX_TIME = Duration.ofMinutes(2);
@@ -33,44 +33,42 @@ public final class Rehearsal {
 
   private final String balancer;
   private final @Nullable String etcd;
-  private final AtomicInteger begun = new AtomicInteger();
+  private final AtomicInteger nextRound = new AtomicInteger();
 
   /**
-   * @param balancer as in http://127.0.0.1:8080
-   * @param etcd the same of the port for etcd's clients; null = there is none
+   * @param balancer base URL, as in http://127.0.0.1:8080
+   * @param etcd base URL of the etcd API; null = none
    */
   public Rehearsal(String balancer, @Nullable String etcd) {
     this.balancer = balancer;
     this.etcd = etcd;
   }
 
-  /** Whether this process was started for a rehearsal only. */
+  /** Whether this process was started only for the training run. */
   public static boolean isWanted() {
     return System.getenv("FLOTILLA_REHEARSAL") != null;
   }
 
-  /**
-   * Returns when the load is over and the compiler has done its work. Failed requests count too.
-   */
+  /** Sends the load and waits for the JIT compilers to finish. Ignores failed requests. */
   public void run() throws InterruptedException {
     System.setProperty("http.maxConnections", Integer.toString(CONNECTIONS));
     long endNanos = System.nanoTime() + MAX_TIME.toNanos();
     try (ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < CONNECTIONS; i++) {
         workers.execute(() -> {
-          for (int round = begun.getAndIncrement();
+          for (int round = nextRound.getAndIncrement();
               round < ROUNDS && System.nanoTime() < endNanos;
-              round = begun.getAndIncrement()) {
+              round = nextRound.getAndIncrement()) {
             round("key" + round);
             if (round == ROUNDS / 2) {
-              // A node's cache must know the work of both a leader and a follower.
+              // Move leadership, so that a node records both leader and follower code.
               send("POST", balancer + "/api/step-down", "application/json", "{\"group\":\"g1\"}");
             }
           }
         });
       }
     }
-    // The compilers work on after the load. They report no end, but then the processes get idle.
+    // JIT compilation continues after the load. Low CPU use is the only sign that it is done.
     Duration before;
     do {
       before = processorTime();
@@ -123,7 +121,7 @@ public final class Rehearsal {
         answer.readAllBytes(); // so that the connection can be used again
       }
     } catch (IOException e) {
-      // The cache lacks a little; nobody waits for this request.
+      // A failed request only makes the cache slightly less complete.
     }
   }
 }

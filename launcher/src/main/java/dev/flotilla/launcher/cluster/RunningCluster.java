@@ -14,7 +14,7 @@ public sealed interface RunningCluster permits JvmCluster, ProcessCluster {
    * Stops the balancer, then the nodes of each group one after the other, so that each can transfer
    * its leaderships to a running node.
    *
-   * @return whether everything stopped in order within the budget
+   * @return whether everything stopped cleanly within the budget
    */
   boolean stop(Duration budget);
 }

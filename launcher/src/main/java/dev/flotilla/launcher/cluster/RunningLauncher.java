@@ -36,7 +36,7 @@ public final class RunningLauncher {
   }
 
   /**
-   * @param locks {@link #lockHolder}; tests cannot make another process hold a lock
+   * @param locks {@link #lockHolder}, or a fake in tests
    * @return empty when nothing runs from the directory
    * @throws CommandFailure when the lock's holder cannot be verified to be the cluster
    */

@@ -21,12 +21,12 @@ public final class StartScript {
   }
 
   /**
-   * @param who what needs the script, for the error message
+   * @param requiredBy what needs the script, for the error message
    */
-  public static String require(@Nullable String path, String who) {
+  public static String require(@Nullable String path, String requiredBy) {
     if (path == null) {
       throw CommandFailure.failed(
-          who + " needs the start script, which knows how to start each process.",
+          requiredBy + " needs the start script, which knows how to start each process.",
           "Run ./flotilla rather than java, or name it with -Dflotilla.script=FILE.");
     }
     return path;
@@ -53,7 +53,7 @@ public final class StartScript {
    * @param output receives everything the process prints; an existing file is replaced
    */
   public static Process startDetached(List<String> command, Path output) throws IOException {
-    // An earlier process that still writes to the old file keeps it.
+    // Delete instead of truncating: an earlier process may still be writing to the old file.
     Files.deleteIfExists(output);
     return process(detached(command, StartScript::isOnPath))
         .redirectInput(new File("/dev/null"))
@@ -62,8 +62,8 @@ public final class StartScript {
   }
 
   /**
-   * Lets the script create the JVM's start cache, which shortens later starts, while the first
-   * cluster already runs. Returns immediately. Does nothing unless the script found no cache.
+   * Builds the JVM's AOT cache in the background, to speed up later starts. Does nothing unless the
+   * start script reported that the cache is missing.
    */
   public static void makeStartCache() {
     String script = path();
@@ -72,21 +72,21 @@ public final class StartScript {
       return;
     }
     try {
-      Process making =
+      Process cacheBuild =
           new ProcessBuilder(List.of(script, "rehearse", missing))
               .redirectInput(new File("/dev/null"))
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
-      Runtime.getRuntime().addShutdownHook(new Thread(making::destroy, "end-start-cache"));
+      Runtime.getRuntime().addShutdownHook(new Thread(cacheBuild::destroy, "end-start-cache"));
     } catch (IOException e) {
       LoggerFactory.getLogger(StartScript.class)
           .warn("event=no-start-cache cause=\"{}\"", e.toString());
     }
   }
 
-  static List<String> detached(List<String> command, Predicate<String> isThere) {
-    return Stream.concat(Stream.of("setsid", "nohup").filter(isThere).limit(1), command.stream())
+  static List<String> detached(List<String> command, Predicate<String> isInstalled) {
+    return Stream.concat(Stream.of("setsid", "nohup").filter(isInstalled).limit(1), command.stream())
         .toList();
   }
 

@@ -10,18 +10,18 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Stops nodes in order: one after the other within a group, groups in parallel. A node of several
- * groups belongs to the first.
+ * Stops the nodes of a group sequentially, and different groups in parallel. A node in several
+ * groups is stopped with the first of them.
  *
- * <p>Each group begins at another member, because a group across the others would lose all its
- * members at once if each were the first of its own.
+ * <p>Each group starts at a different position in its member list. Otherwise a group that consists
+ * of the first members of other groups would lose all its members at once.
  */
 final class StopOrder {
   private StopOrder() {}
 
   interface Stop {
     /**
-     * @return whether the node stopped in order within the budget
+     * @return whether the node stopped cleanly within the budget
      */
     boolean end(String node, Duration budget);
   }
@@ -52,7 +52,7 @@ final class StopOrder {
   /**
    * Stops all nodes. Each gets an equal share of the time left for its sequence.
    *
-   * @return whether all stopped in order
+   * @return whether all stopped cleanly
    */
   static boolean end(ClusterConfig config, Duration budget, Stop stop) {
     long deadline = System.nanoTime() + budget.toNanos();

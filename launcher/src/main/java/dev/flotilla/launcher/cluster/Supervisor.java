@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the processes of a local cluster: reports those that start or end, and keeps {@code
- * cluster.json} up to date. Processes that users start by hand count too and stop with the cluster:
- * new nodes ({@code flotilla node n10 --join g1}), and nodes and balancers that had ended.
+ * Tracks the processes of a local cluster: reports starts and exits, and keeps {@code cluster.json}
+ * up to date. Also tracks manually started processes, such as joining or restarted nodes, and stops
+ * them with the cluster.
  */
 public final class Supervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
@@ -45,7 +45,7 @@ public final class Supervisor implements AutoCloseable {
   private final long startedMillis = System.currentTimeMillis();
   private final ClusterConnection connection;
 
-  /** Of the processes that were started by hand. */
+  /** Process ids of manually started processes, by name. */
   private final Map<String, Long> pids = new ConcurrentHashMap<>();
 
   private final ScheduledExecutorService watch =
@@ -59,8 +59,7 @@ public final class Supervisor implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param etcdProblem why the balancer lacks the wanted port for etcd's clients; null = it does
-   *     not
+   * @param etcdProblem why the etcd port could not be opened; null = no problem
    */
   public Supervisor(
       DataDirectory directory,
@@ -83,10 +82,10 @@ public final class Supervisor implements AutoCloseable {
     if (cluster instanceof ProcessCluster children) {
       children.onExit((name, child) -> childEnded(name, child, children.command(name)));
     }
-    watch.scheduleWithFixedDelay(this::look, POLL_MILLIS, POLL_MILLIS, TimeUnit.MILLISECONDS);
+    watch.scheduleWithFixedDelay(this::poll, POLL_MILLIS, POLL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void look() {
+  private void poll() {
     try {
       readIfChanged();
       pids.forEach((name, pid) -> {

@@ -4,8 +4,8 @@ import dev.flotilla.launcher.terminal.Terminal;
 import java.util.List;
 
 /**
- * Runs the most common commands in one process, so that the JVM can record their classes. The start
- * script makes the commands' start cache of it.
+ * Runs the most common commands in one process, so that the JVM records their classes. The start
+ * script builds the command line's AOT cache from the recording.
  */
 final class CommandRehearsal {
   private static final List<String> COMMANDS =

@@ -48,7 +48,7 @@ public final class CommandTree {
 
   private CommandTree() {}
 
-  /** In the order of the help. */
+  /** Command names, in the order that the help lists them. */
   private static final List<String> NAMES =
       List.of(
           """
@@ -59,14 +59,14 @@ public final class CommandTree {
           """
               .split("\\s+"));
 
-  /** The whole tree. */
+  /** Builds the command line with all subcommands. */
   public static CommandLine of(Terminal terminal) {
     return of(terminal, NAMES);
   }
 
   /**
-   * Runs a command. Only the one that the first argument names is assembled, because all of them
-   * take longer than most commands run.
+   * Runs a command. Builds only the subcommand that the first argument names, because building all
+   * of them takes longer than running most commands.
    *
    * @return the exit code
    */

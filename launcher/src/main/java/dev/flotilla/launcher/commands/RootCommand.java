@@ -5,7 +5,7 @@ import dev.flotilla.launcher.data.KeyCommands;
 import dev.flotilla.launcher.terminal.Terminal;
 import picocli.CommandLine.Command;
 
-/** {@code flotilla} itself. Inherits the commands that are methods. */
+/** The top-level {@code flotilla} command. Inherits the subcommands defined as methods. */
 @Command(
     name = "flotilla",
     synopsisSubcommandLabel = "COMMAND",

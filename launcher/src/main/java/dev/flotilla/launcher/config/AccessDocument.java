@@ -36,7 +36,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   }
 
   /**
-   * @param tokens hashes, as {@code flotilla access token} prints them; two while one is replaced
+   * @param tokens SHA-256 hashes of the user's tokens; two during a rotation
    */
   record UserEntry(
       String name,

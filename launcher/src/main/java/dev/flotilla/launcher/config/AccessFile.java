@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Users and roles from a file, which is read again when it changes. While it has a mistake, the
- * rules before it hold.
+ * Users and roles from a file that is reloaded when it changes. While the file is invalid, the last
+ * valid rules apply.
  */
 public final class AccessFile implements AccessSource, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
@@ -19,11 +19,11 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private final Path file;
   private String text;
 
-  /** Logged once, not every second. */
+  /** The last error, kept so that it is logged only once. */
   private String problem = "";
 
   private volatile AccessRules rules;
-  private final Thread follower = Thread.ofVirtual().name("access-file").unstarted(this::follow);
+  private final Thread reloader = Thread.ofVirtual().name("access-file").unstarted(this::reloadLoop);
 
   private AccessFile(Path file) {
     this.file = file;
@@ -32,13 +32,13 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   }
 
   /**
-   * Reads the file, and goes on reading it.
+   * Reads the file and starts polling it for changes.
    *
    * @throws ConfigException naming the line, the key and the expected value
    */
   public static AccessFile open(Path file) {
     AccessFile opened = new AccessFile(file);
-    opened.follower.start();
+    opened.reloader.start();
     return opened;
   }
 
@@ -64,10 +64,10 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     return rules;
   }
 
-  private void follow() {
+  private void reloadLoop() {
     try {
       while (true) {
-        Thread.sleep(INTERVAL); // how soon a change of the file is seen
+        Thread.sleep(INTERVAL); // polls for changes
         refresh();
       }
     } catch (InterruptedException e) {
@@ -75,7 +75,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     }
   }
 
-  /** Takes what the file says now. */
+  /** Reloads the file if it has changed. */
   synchronized void refresh() {
     String next;
     try {
@@ -98,6 +98,6 @@ public final class AccessFile implements AccessSource, AutoCloseable {
 
   @Override
   public void close() {
-    follower.interrupt();
+    reloader.interrupt();
   }
 }

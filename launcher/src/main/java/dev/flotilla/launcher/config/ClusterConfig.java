@@ -46,7 +46,7 @@ public record ClusterConfig(
   /**
    * @param admin who may transfer leaderships and change members at the nodes' own ports without a
    *     certificate
-   * @param insecure whether to serve addresses that other machines reach without TLS
+   * @param insecure whether non-loopback addresses are allowed without TLS
    * @param tls null = plain text
    */
   public record Security(Admin admin, boolean insecure, @Nullable Tls tls) {
@@ -56,10 +56,10 @@ public record ClusterConfig(
   /**
    * Where a process finds its certificates.
    *
-   * @param directory holds the files that the others do not name; absolute
+   * @param directory absolute default location of the files
    * @param authorities the certificate authorities to trust
-   * @param certificate of this process; null = the file with its name in the directory
-   * @param key of the certificate; null = as above
+   * @param certificate this process's certificate; null = {@code NAME.crt} in the directory
+   * @param key its private key; null = {@code NAME.key} in the directory
    * @param revoked list of revoked certificates
    */
   public record Tls(
@@ -87,20 +87,17 @@ public record ClusterConfig(
     }
   }
 
-  /** Callers that a node takes administrative commands from. */
+  /** Where a node accepts administrative commands from. */
   public enum Admin {
-    /** Those on the node's own machine. */
+    /** Only the node's own machine. */
     @JsonProperty("loopback")
     LOOPBACK,
-    /** Everybody who reaches the node: for networks that keep strangers out. */
+    /** Any address; for trusted networks only. */
     @JsonProperty("any")
     ANY
   }
 
-  /**
-   * The address to bind, and the address that others dial. The file has a single text when both are
-   * equal.
-   */
+  /** The address to bind, and the address to connect to. Written as one string when equal. */
   public record Endpoint(HostPort listen, HostPort advertise) {
     public static Endpoint of(HostPort address) {
       return new Endpoint(address, address);
@@ -113,20 +110,20 @@ public record ClusterConfig(
   }
 
   /**
-   * A port for etcd's clients with keys of its own.
+   * An etcd API port with a separate keyspace.
    *
    * @param group name of a group of the kind {@code MVCC}
    */
   public record Namespace(String group, Endpoint etcd) {}
 
   /**
-   * @param etcd for etcd's clients, which use the {@link #etcdGroup}; null = none
-   * @param namespaces more such ports, for other groups
-   * @param hostNames public names by which callers may address it; private ones always work
-   * @param proxies IP addresses of reverse proxies that say for whom they call
+   * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
+   * @param namespaces additional etcd API ports, for other groups
+   * @param hostNames the balancer's public host names; private names are always accepted
+   * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
    * @param access file with users and roles; null = they are in the cluster
-   * @param jwt whose JSON Web Tokens are accepted; null = nobody's
-   * @param audit what the audit log has besides denials and administrative actions
+   * @param jwt how to verify JSON Web Tokens; null = they are rejected
+   * @param audit what to log besides denials and administrative actions
    */
   public record Balancer(
       Endpoint http,
@@ -193,7 +190,7 @@ public record ClusterConfig(
       joins = joins.stream().sorted().distinct().toList();
     }
 
-    /** What others dial, as {@code host:port}. */
+    /** The advertised gRPC address, as {@code host:port}. */
     public String grpcAddress() {
       return grpc.advertise().toString();
     }
@@ -320,12 +317,12 @@ public record ClusterConfig(
     return addresses;
   }
 
-  /** Whether addresses that other machines reach may be served to everybody. */
+  /** Whether non-loopback addresses may be served without TLS. */
   public boolean isInsecure() {
     return security.insecure && security.tls == null;
   }
 
-  /** Begins the URL of every HTTP port of the cluster. */
+  /** The URL prefix for all HTTP ports of the cluster. */
   public String scheme() {
     return security.tls == null ? "http://" : "https://";
   }

@@ -50,7 +50,7 @@ public record ClusterDocument(
 
   /**
    * @param kind null = kv
-   * @param weight null = 1; only of the kind kv
+   * @param weight null = 1; allowed only for kv groups
    */
   public record GroupEntry(
       String name,
@@ -243,8 +243,8 @@ public record ClusterDocument(
   }
 
   /**
-   * The control plane's group, which need not be named: it is where the group with the lowest id
-   * is. Its nodes hold its data, so they must survive a reordered file too.
+   * The default {@code meta} group, on the nodes of the group with the lowest id. The choice
+   * depends on ids, so that reordering the file does not move {@code meta} away from its data.
    */
   private static Group meta(List<Group> groups, Map<String, Integer> groupIds, KeyPlaces places) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {

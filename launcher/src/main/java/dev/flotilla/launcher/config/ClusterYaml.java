@@ -69,7 +69,7 @@ public final class ClusterYaml {
    */
   public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
     YamlTree.Parsed file = YamlTree.parse(name, text);
-    nameTlsDirectory(file.root());
+    expandTlsSection(file.root());
     KeyPlaces places = new KeyPlaces(name);
     ConfigBinder binder = new ConfigBinder(file, overrides, places);
     return file.root().has("peers")
@@ -78,10 +78,10 @@ public final class ClusterYaml {
   }
 
   /**
-   * Allows {@code tls: FOLDER} and {@code tls: {}}. An empty section must not mean the same as
-   * none.
+   * Expands the short forms {@code tls: FOLDER} and {@code tls: {}}. An empty section enables TLS,
+   * unlike a missing one.
    */
-  private static void nameTlsDirectory(ObjectNode root) {
+  private static void expandTlsSection(ObjectNode root) {
     JsonNode tls = root.get("tls");
     if (tls == null) {
       return;

@@ -45,7 +45,7 @@ public record HostPort(String host, int port) {
     return host.equals("0.0.0.0") || host.equals("::") || host.equals("*");
   }
 
-  /** Whether only this machine reaches it. A name is looked up; false when it is unknown. */
+  /** Whether the host resolves to a loopback address; false if it does not resolve. */
   public boolean isLoopback() {
     InetAddress address = new InetSocketAddress(host, port).getAddress();
     return address != null && address.isLoopbackAddress();

@@ -26,7 +26,7 @@ public record JwtSection(String issuer, String audience, String keys, @Nullable 
         issuer, audience, source(base, places), rolesClaim == null ? "roles" : rolesClaim);
   }
 
-  /** Not plain HTTP: anybody on the network could then answer with keys of their own. */
+  /** Rejects plain HTTP, because an attacker on the network could substitute the keys. */
   private URI source(Path base, KeyPlaces places) {
     ConfigException invalid =
         places.error(

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The cluster of {@code flotilla up}. Groups g1, g2 and so on take nodes n1, n2 and so on in order
- * (g1 = n1 n2 n3), beginning again at n1 when there are too few. Two groups of the kind {@code
- * MVCC}, {@value #ETCD} and {@code meta}, are on three of these nodes each, spread over the others'
- * groups. All listen on the loopback interface, with every port shifted by the same amount.
+ * The cluster layout of {@code flotilla up}. Groups get nodes in order (g1 = n1 n2 n3, g2 = n4 n5
+ * n6), wrapping around to n1 when nodes run out. The {@code MVCC} groups {@value #ETCD} and {@code
+ * meta} each use three evenly spaced nodes. All processes listen on loopback, and all ports shift
+ * with the base port.
  *
  * @param basePort the balancer's port
  * @param nodes the number of nodes in total
@@ -31,7 +31,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   private static final int MAX_NODES = 100;
   private static final int MAX_GROUPS = 1_000;
 
-  /** Above those of the other groups. Logs contain them, so they never change. */
+  /** Higher than any KV group id. Group ids are stored in the log and must never change. */
   private static final int ETCD_ID = 1_001;
 
   static final int META_ID = 1_002;
@@ -74,8 +74,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /**
-   * The configuration of this layout, with the stored cluster's groups of other kinds and the nodes
-   * that joined it later.
+   * The configuration of this layout, keeping the stored cluster's MVCC groups and joined nodes.
    */
   public ClusterConfig config(Path directory, ClusterConfig stored) {
     ClusterConfig config =
@@ -92,7 +91,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     return config;
   }
 
-  /** Shifts a joined node's ports with the others'. Addresses chosen by the user stay. */
+  /** Shifts a joined node's ports along with the base port, if both are on 127.0.0.1. */
   private static Node moved(Node node, int by) {
     if (by == 0 || !isLocal(node.grpc()) || !isLocal(node.http())) {
       return node;
@@ -117,7 +116,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     return config(clusterId, directory, Tuning.DEFAULT, List.of(etcd, meta));
   }
 
-  /** Nodes that are far from each other, so that they belong to different groups. */
+  /** Picks evenly spaced node ids, so that the nodes belong to different KV groups. */
   private List<Integer> spread(int first) {
     int size = Math.min(MVCC_NODES, nodes);
     return IntStream.range(0, size)

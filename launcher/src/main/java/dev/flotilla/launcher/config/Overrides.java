@@ -95,8 +95,8 @@ public final class Overrides {
   }
 
   /**
-   * Variables with the prefix that name no key. They are no errors, because an orchestrator sets
-   * such names too for a service called flotilla.
+   * {@code FLOTILLA_} variables that match no key. They are not errors, because orchestrators set
+   * such variables for a service called flotilla.
    */
   public List<String> unusedVariables() {
     Set<String> known = knownPaths.stream().map(Overrides::variable).collect(Collectors.toSet());

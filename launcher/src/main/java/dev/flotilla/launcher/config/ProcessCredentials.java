@@ -14,8 +14,8 @@ public final class ProcessCredentials {
   public static final String BALANCER = "balancer";
 
   static {
-    // Read once before the first connection. With a ticket a client resumes its session,
-    // and nobody looks at its certificate again, which may have been revoked.
+    // Disable session tickets: a resumed session skips the certificate check, so a revoked client
+    // could reconnect. The JDK reads these properties once, before the first connection.
     System.setProperty("jdk.tls.server.newSessionTicketCount", "0");
     System.setProperty("jdk.tls.server.enableSessionTicketExtension", "false");
   }
@@ -23,7 +23,7 @@ public final class ProcessCredentials {
   private ProcessCredentials() {}
 
   /**
-   * Null when the cluster has no TLS.
+   * Loads the credentials; returns null when the cluster has no TLS.
    *
    * @param name of the process, as in {@code n1}
    * @throws CommandFailure when a file is missing or wrong

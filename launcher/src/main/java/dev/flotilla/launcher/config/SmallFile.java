@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads files that people write or name, which may be something else than they think. */
+/** Reads user-supplied text files, and rejects oversized or binary ones. */
 public final class SmallFile {
   static final int MAX_BYTES = 4 << 20;
 
@@ -17,7 +17,7 @@ public final class SmallFile {
   /**
    * The whole text of a file.
    *
-   * @throws IOException also when the file has more than 4 MiB or is no UTF-8 text
+   * @throws IOException if the file is unreadable, larger than 4 MiB or not valid UTF-8
    */
   public static String read(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {

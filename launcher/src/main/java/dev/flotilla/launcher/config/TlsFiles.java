@@ -12,7 +12,7 @@ public record TlsFiles(
     @Nullable String key,
     @Nullable String crl) {
 
-  /** Only for files that {@code flotilla up} writes, which name the directory at most. */
+  /** Keeps only the directory, which is all that {@code flotilla up} configures. */
   static @Nullable TlsFiles of(ClusterConfig config) {
     Tls tls = config.security().tls();
     return tls == null
@@ -23,12 +23,12 @@ public record TlsFiles(
 
   Tls toConfig(Path base) {
     Path folder = base.resolve(directory == null ? Tls.DIRECTORY : directory).normalize();
-    Tls usual = Tls.in(folder);
+    Tls defaults = Tls.in(folder);
     return new Tls(
         folder,
-        ca == null ? usual.authorities() : base.resolve(ca).normalize(),
+        ca == null ? defaults.authorities() : base.resolve(ca).normalize(),
         certificate == null ? null : base.resolve(certificate).normalize(),
         key == null ? null : base.resolve(key).normalize(),
-        crl == null ? usual.revoked() : base.resolve(crl).normalize());
+        crl == null ? defaults.revoked() : base.resolve(crl).normalize());
   }
 }

@@ -80,7 +80,7 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
         timings.heartbeat.toNanos(),
         timings.electionTimeoutMin.toNanos(),
         timings.electionTimeoutMax.toNanos(),
-        // Without its connection, a leader is most likely gone: no need for the full timeout.
+        // Shorter timeout after the connection to the leader breaks: it has probably failed.
         timings.electionTimeoutMin.toNanos() * 3 / 10,
         base.maxAppendBytes(),
         base.maxInflightBytes(),

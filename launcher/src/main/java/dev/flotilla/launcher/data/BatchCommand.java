@@ -119,8 +119,8 @@ public final class BatchCommand implements Callable<Integer> {
   }
 
   /**
-   * Reads a line without its LF or CR LF. Of a line that is too long, it keeps one byte more than
-   * {@link BatchLine#MAX_BYTES}.
+   * Reads a line without its LF or CR LF. Truncates a long line to {@link BatchLine#MAX_BYTES} + 1
+   * bytes.
    *
    * @return false at the end of the input
    */

@@ -16,9 +16,9 @@ import tools.jackson.databind.node.ObjectNode;
  * A line of {@code flotilla batch}. Only its form is checked here; the balancer validates the
  * operation.
  *
- * @param number from 1
+ * @param number the line number, from 1
  * @param verb {@code get}, {@code put}, {@code delete}, or any other text of a JSON line
- * @param key equal for equal bytes, in whichever field they were given
+ * @param key the key's bytes as ISO 8859-1, so that text and Base64 keys can be compared
  * @param json an operation for {@code POST /v1/kv:batch}; empty when it cannot be sent
  * @param problem why it cannot be sent; empty when it can
  */

@@ -50,7 +50,7 @@ public final class ClientOptions {
   }
 
   /**
-   * Connects to the nodes that the balancer names.
+   * Discovers the nodes through the balancer and connects to them.
    *
    * @throws CommandFailure when there is no cluster
    */
@@ -94,7 +94,7 @@ public final class ClientOptions {
   }
 
   /**
-   * @param certificates of the cluster's operator; empty when the cluster is not known by its files
+   * @param certificates the admin certificate; empty without TLS, or if only a URL was given
    */
   private record Balancer(URI url, Optional<CertificateFiles> certificates) {
     static Balancer of(String url, Optional<CertificateFiles> certificates) {
@@ -107,7 +107,7 @@ public final class ClientOptions {
     if (url.isPresent()) {
       return new Balancer(url.get(), Optional.empty());
     }
-    // Quicker to read than the cluster file.
+    // Prefer cluster.json, which is faster to parse than the YAML cluster file.
     Optional<ClusterFile> running =
         cluster.file().isPresent() ? Optional.empty() : ClusterFile.read(cluster.directory());
     if (running.isPresent()) {

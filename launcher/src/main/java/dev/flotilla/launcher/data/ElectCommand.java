@@ -76,7 +76,7 @@ public final class ElectCommand implements Callable<Integer> {
     }
   }
 
-  /** Whether the first word behind -- was taken for it. */
+  /** Whether the first word after {@code --} was parsed as VALUE. */
   private boolean isValueMissing() {
     List<String> arguments = spec.commandLine().getParseResult().originalArgs();
     int dashes = arguments.indexOf("--");

@@ -32,17 +32,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Copies the keys of one store that speaks etcd's API into another, and then what changes there.
+ * Copies keys from one etcd-compatible store to another, then replicates later changes.
  *
- * <p>Keys with a lease are left out: they tell that a process lives, and that process creates them
- * again as soon as it is connected to the new store.
+ * <p>Keys with a lease are skipped: they signal that a process is alive, and that process recreates
+ * them when it connects to the target.
  */
 final class EtcdCopy {
   private static final long TIMEOUT_SECONDS = 30;
   private static final int PAGE = 1_000;
-  private static final int MAX_LOOKS = 30;
+  private static final int MAX_IDLE_POLLS = 30;
 
-  // What etcd takes in one transaction; the values leave room for keys.
+  // etcd's limits for one transaction, with a margin on the size.
   private static final int MAX_OPERATIONS = 128;
   private static final int MAX_BYTES = 1 << 20;
 
@@ -84,10 +84,10 @@ final class EtcdCopy {
     return KVGrpc.newBlockingV2Stub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** The newest revision of the store that is copied. */
+  /** The source's current revision. */
   long revision() throws StatusException {
-    RangeRequest nothing = RangeRequest.newBuilder().setKey(first).setCountOnly(true).build();
-    return keys(from).range(nothing).getHeader().getRevision();
+    RangeRequest countOnly = RangeRequest.newBuilder().setKey(first).setCountOnly(true).build();
+    return keys(from).range(countOnly).getHeader().getRevision();
   }
 
   /**
@@ -140,8 +140,8 @@ final class EtcdCopy {
   }
 
   /**
-   * Not when the key has a lease here: its program has moved already, and what ends in the other
-   * store is its old lease.
+   * Deletes the key unless it has a lease in the target. In that case its owner has already
+   * migrated, and the event only reports the end of the old lease in the source.
    */
   private void delete(KeyValue kv) throws StatusException {
     Compare.Builder withoutLease =
@@ -184,7 +184,7 @@ final class EtcdCopy {
     private long seen;
 
     /**
-     * @param revision up to which everything is copied
+     * @param revision the last revision already copied
      */
     Follower(long revision) throws InterruptedException, StatusException {
       seen = revision;
@@ -199,15 +199,15 @@ final class EtcdCopy {
               .build());
     }
 
-    /** Up to which revision everything is copied, or has not changed these keys. */
+    /** The source revision up to which the target is in sync. */
     long seen() {
       return seen;
     }
 
     /**
-     * Copies what comes until then.
+     * Copies changes for the given time.
      *
-     * @throws IllegalStateException when the other store ended the watch
+     * @throws IllegalStateException when the source cancels the watch
      */
     void follow(Duration time) throws InterruptedException, StatusException {
       long startNanos = System.nanoTime();
@@ -239,7 +239,10 @@ final class EtcdCopy {
       }
     }
 
-    /** Only a report of progress says so in its header; others name the store's newest revision. */
+    /**
+     * The revision up to which all events have arrived. The header gives it only in progress
+     * notifications; in other responses the header has the source's current revision.
+     */
     private static long completeUpTo(WatchResponse response) {
       if (response.getEventsCount() > 0) {
         return response.getEvents(response.getEventsCount() - 1).getKv().getModRevision();
@@ -248,28 +251,28 @@ final class EtcdCopy {
     }
 
     /**
-     * Copies everything up to the newest revision, which is returned.
+     * Copies all changes up to the source's current revision, and returns that revision.
      *
-     * @param look how long to wait for more at a time
-     * @throws IllegalStateException when it does not come
+     * @param pollTime how long each poll waits for changes
+     * @throws IllegalStateException when the source stops sending before that revision
      */
-    long finish(Duration look) throws InterruptedException, StatusException {
+    long finish(Duration pollTime) throws InterruptedException, StatusException {
       long last = revision();
-      int quiet = 0;
+      int idlePolls = 0;
       while (true) {
-        // Old versions report progress before the last events, so one more look follows.
-        boolean isLastLook = seen >= last;
+        // Old etcd versions report progress before the last events, so poll once more.
+        boolean isLastPoll = seen >= last;
         long before = changes;
         watch.write(
             WatchRequest.newBuilder()
                 .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                 .build());
-        follow(look);
-        if (isLastLook) {
+        follow(pollTime);
+        if (isLastPoll) {
           return last;
         }
-        quiet = changes == before ? quiet + 1 : 0;
-        if (quiet == MAX_LOOKS) {
+        idlePolls = changes == before ? idlePolls + 1 : 0;
+        if (idlePolls == MAX_IDLE_POLLS) {
           throw new IllegalStateException("it does not send its last changes");
         }
       }

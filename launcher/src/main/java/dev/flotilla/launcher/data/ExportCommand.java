@@ -77,7 +77,7 @@ public final class ExportCommand implements Callable<Integer> {
     return value.isPresent()
         ? Optional.of(ExportedKey.line(key.bytes(), value.get(), key.revision(), key.expiresAt()))
         : client
-            .execute(Request.get(key.bytes())) // a large one, which no list has
+            .execute(Request.get(key.bytes())) // scans omit large values
             .map(found ->
                 ExportedKey.line(
                     key.bytes(),

@@ -11,9 +11,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A key as a line of {@code flotilla export}. The fields are named as in the REST API: {@code key}
- * and {@code value}, or {@code key_base64} and {@code value_base64} for bytes that are no UTF-8,
- * {@code revision}, and {@code expires_at_millis} for a key that expires.
+ * One line of {@code flotilla export}. Field names match the REST API: {@code key} and {@code
+ * value} ({@code key_base64} and {@code value_base64} if not UTF-8), {@code revision}, and {@code
+ * expires_at_millis} for a key that expires.
  */
 final class ExportedKey {
   private ExportedKey() {}
@@ -39,9 +39,9 @@ final class ExportedKey {
   }
 
   /**
-   * The write that puts the key back; empty when it has expired since.
+   * The write that restores the key; empty if the key has expired.
    *
-   * @throws IllegalArgumentException when the object is no exported key; the message says why
+   * @throws IllegalArgumentException when the object is not an exported key
    */
   static Optional<Request.Put> request(JsonNode line, long nowMillis) {
     Request.Put put = Request.put(bytes(line, "key"), bytes(line, "value"));

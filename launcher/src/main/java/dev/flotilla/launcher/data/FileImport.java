@@ -18,8 +18,8 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Writes the keys of an export. Keys go in batches whose writes run at the same time; a key that
- * comes twice begins a new batch, so that its last line wins.
+ * Imports keys in batches. The writes of a batch run concurrently, so a repeated key starts a new
+ * batch to make its last line win.
  */
 final class FileImport {
   private static final int MAX_KEYS = 1_000;
@@ -45,14 +45,14 @@ final class FileImport {
     this.keepsExisting = keepsExisting;
   }
 
-  /** Keys that were written, left as they are because they exist, and left out as expired. */
+  /** Numbers of keys written, skipped because they exist, and skipped because they expired. */
   record Counts(long written, long kept, long expired) {}
 
   /**
    * Reads to the end of the input.
    *
-   * @throws CommandFailure when a line is no exported key or cannot be written. All lines before
-   *     the batch with that line are written; of the others, some may be.
+   * @throws CommandFailure when a line is invalid or cannot be written. All earlier batches are
+   *     written; the failed batch may be partly written
    */
   Counts read(InputStream in) {
     int line = 1;
@@ -105,10 +105,10 @@ final class FileImport {
     for (int i = 0; i < outcomes.size(); i++) {
       switch (outcomes.get(i)) {
         case Outcome.Applied<WriteResult> _ -> written++;
-        case Outcome.NotApplied<WriteResult> no when no.reason() == Outcome.Reason.CONDITION ->
+        case Outcome.NotApplied<WriteResult> rejected when rejected.reason() == Outcome.Reason.CONDITION ->
             kept++;
-        case Outcome.NotApplied<WriteResult> no -> throw failed(lines.get(i), no.message());
-        case Outcome.Unknown<WriteResult> maybe -> throw failed(lines.get(i), maybe.message());
+        case Outcome.NotApplied<WriteResult> rejected -> throw failed(lines.get(i), rejected.message());
+        case Outcome.Unknown<WriteResult> unknown -> throw failed(lines.get(i), unknown.message());
       }
     }
     batch.clear();

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Runs a program for as long as this process holds a lock or leads. When that is lost, the program
- * is ended, because another process may hold it now.
+ * Runs a program while this process holds a lock or leadership. Terminates the program when the
+ * lock is lost, because another process may have acquired it.
  */
 final class GuardedCommand {
   private static final int KILL_AFTER_SECONDS = 10;
@@ -22,17 +22,17 @@ final class GuardedCommand {
   private final List<String> command;
 
   /**
-   * @param command empty = none: waits until this process is told to stop
+   * @param command the program and its arguments; empty = only wait for a stop signal
    */
   GuardedCommand(List<String> command) {
     this.command = command;
   }
 
   /**
-   * @param token goes to the program, in {@code FLOTILLA_FENCING_TOKEN}
-   * @param lost completes when the program must end
+   * @param token passed to the program in {@code FLOTILLA_FENCING_TOKEN}
+   * @param lost completes when the lock or leadership is lost
    * @return the program's exit code
-   * @throws CommandFailure when it does not start, or had to be ended
+   * @throws CommandFailure when the program does not start, or the lock is lost
    */
   int run(long token, CompletableFuture<Void> lost) throws InterruptedException {
     return run(token, lost, StopSignals.install());
@@ -67,12 +67,12 @@ final class GuardedCommand {
     }
   }
 
-  /** With all that it has started: a shell does not pass on SIGTERM to what it runs. */
+  /** The process and its descendants. A shell does not forward SIGTERM to its children. */
   private static List<ProcessHandle> all(Process process) {
     return Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
   }
 
-  /** With SIGTERM, and by force when it takes too long. */
+  /** Sends SIGTERM, then SIGKILL after a timeout. Returns the exit code. */
   private static int end(Process process) throws InterruptedException {
     if (process.isAlive()) {
       List<ProcessHandle> all = all(process);

@@ -61,7 +61,6 @@ public final class ImportCommand implements Callable<Integer> {
   @ArgGroup(exclusive = false, heading = "%nCopying an etcd:%n")
   private @Nullable EtcdSource etcd;
 
-  /** The options of a copy from an etcd. */
   static final class EtcdSource {
     @Option(
         names = "--etcd",
@@ -93,8 +92,8 @@ public final class ImportCommand implements Callable<Integer> {
     private @Nullable Long after;
   }
 
-  /** Up to which everything is copied. */
-  private @Nullable Long reached;
+  /** The last revision copied; null until the initial copy is complete. */
+  private @Nullable Long copiedRevision;
 
   private final Terminal terminal;
 
@@ -136,9 +135,9 @@ public final class ImportCommand implements Callable<Integer> {
     } catch (StatusException | IllegalStateException e) {
       throw CommandFailure.failed(
           "The copy broke off: " + e.getMessage() + ".",
-          reached == null
+          copiedRevision == null
               ? "Nothing is wrong with what was copied; the same command begins again."
-              : "To go on, add --after " + reached + "; if that history is gone, begin again.",
+              : "To go on, add --after " + copiedRevision + "; if that history is gone, begin again.",
           e);
     } finally {
       source.shutdownNow();
@@ -148,7 +147,7 @@ public final class ImportCommand implements Callable<Integer> {
 
   private void copy(EtcdSource from, EtcdCopy copy) throws StatusException, InterruptedException {
     long revision = from.after == null ? copyAll(copy) : from.after;
-    reached = revision;
+    copiedRevision = revision;
     if (from.once && from.after == null) {
       return;
     }
@@ -159,7 +158,7 @@ public final class ImportCommand implements Callable<Integer> {
       }
       terminal.line("Equal as of revision %d.".formatted(follower.finish(POLL_INTERVAL)));
     } finally {
-      reached = follower.seen();
+      copiedRevision = follower.seen();
     }
   }
 
@@ -180,12 +179,12 @@ public final class ImportCommand implements Callable<Integer> {
       throws StatusException, InterruptedException {
     StopSignals signals = StopSignals.install();
     terminal.line("Changes follow. Ctrl-C ends it when the last one is here.");
-    long told = 0;
+    long reported = 0;
     while (!signals.isAsked()) {
       follower.follow(POLL_INTERVAL);
-      if (copy.changes() > told) {
-        told = copy.changes();
-        terminal.line("changes: %,d, up to revision %d".formatted(told, follower.seen()));
+      if (copy.changes() > reported) {
+        reported = copy.changes();
+        terminal.line("changes: %,d, up to revision %d".formatted(reported, follower.seen()));
       }
     }
   }

@@ -38,14 +38,14 @@ import tools.jackson.databind.node.ObjectNode;
 public final class KvClient {
   private static final int MAX_ERROR_BYTES = 64 << 10;
 
-  /** Balancers send less. What listens at a wrong address may send without end. */
+  /** Larger than any balancer response. Guards against endless output from a wrong server. */
   private static final int MAX_ANSWER_BYTES = 16 << 20;
 
   /** Advice after an answer of 401. */
   public static final String LOG_IN =
       "Put your token into FLOTILLA_TOKEN, or name its file with --token-file.";
 
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY_BODY = {};
   private static final Map<String, String> JSON = Map.of("Content-Type", "application/json");
 
   private final URI server;
@@ -97,12 +97,12 @@ public final class KvClient {
    * @throws CommandFailure with exit code 3 when the key is absent
    */
   public Answer get(String key, String consistency) {
-    return send(key, "GET", path(key) + parameter("?consistency", consistency), Map.of(), NOTHING);
+    return send(key, "GET", path(key) + parameter("?consistency", consistency), Map.of(), EMPTY_BODY);
   }
 
   /** The value and its revision; empty when the key is absent. */
   public Optional<Answer> find(String key) {
-    return unless(ExitCode.NOT_FOUND, () -> get(key, ""));
+    return emptyOnExitCode(ExitCode.NOT_FOUND, () -> get(key, ""));
   }
 
   /**
@@ -116,10 +116,10 @@ public final class KvClient {
   /** Like {@link #put}, but empty when the conditions do not hold. Then nothing was written. */
   public Optional<Answer> putIf(
       String key, byte[] value, String ttl, Map<String, String> conditions) {
-    return unless(ExitCode.COMPARE_FAILED, () -> put(key, value, ttl, conditions));
+    return emptyOnExitCode(ExitCode.COMPARE_FAILED, () -> put(key, value, ttl, conditions));
   }
 
-  private static Optional<Answer> unless(int exitCode, Supplier<Answer> call) {
+  private static Optional<Answer> emptyOnExitCode(int exitCode, Supplier<Answer> call) {
     try {
       return Optional.of(call.get());
     } catch (CommandFailure e) {
@@ -140,17 +140,17 @@ public final class KvClient {
   public Answer add(String key, long by, @Nullable Long min, @Nullable Long max, String ttl) {
     String bounds = (min == null ? "" : "&min=" + min) + (max == null ? "" : "&max=" + max);
     String query = "?add=" + by + bounds + parameter("&ttl", ttl);
-    return send(key, "POST", path(key) + query, Map.of(), NOTHING);
+    return send(key, "POST", path(key) + query, Map.of(), EMPTY_BODY);
   }
 
   public Answer delete(String key, Map<String, String> conditions) {
-    return send(key, "DELETE", path(key), conditions, NOTHING);
+    return send(key, "DELETE", path(key), conditions, EMPTY_BODY);
   }
 
   /**
    * A page of keys, as {@code GET /v1/kv} returns it. It may contain fewer keys than the limit.
    *
-   * @param range the parameters that choose keys and what is listed of them
+   * @param range query parameters that select the keys and fields
    * @param limit 1 to 1,000
    * @param cursor of the previous page; empty = first page
    */
@@ -162,7 +162,7 @@ public final class KvClient {
 
   /** The document at a path such as {@code /api/status}. */
   public JsonNode get(String path) {
-    return Json.parseObject(send("", "GET", path, Map.of(), NOTHING).body())
+    return Json.parseObject(send("", "GET", path, Map.of(), EMPTY_BODY).body())
         .orElseThrow(() ->
             CommandFailure.failed(
                 server + " answers something else than expected.",
@@ -212,7 +212,7 @@ public final class KvClient {
       Json.parseObject(problem).ifPresent(refusal::setAll);
       return Optional.of(refusal.put("status", status));
     } catch (IOException e) {
-      throw broken(false, e);
+      throw ioFailure(false, e);
     }
   }
 
@@ -306,7 +306,7 @@ public final class KvClient {
         }
         return bytes;
       } catch (IOException e) {
-        throw broken(connection.getRequestMethod().equals("GET"), e);
+        throw ioFailure(connection.getRequestMethod().equals("GET"), e);
       }
     }
   }
@@ -336,7 +336,7 @@ public final class KvClient {
       }
       return new Response(connection);
     } catch (IOException e) {
-      throw broken(reads, e);
+      throw ioFailure(reads, e);
     }
   }
 
@@ -373,7 +373,7 @@ public final class KvClient {
   /**
    * @param reads whether the request only reads, so that its effect cannot be unknown
    */
-  private CommandFailure broken(boolean reads, IOException e) {
+  private CommandFailure ioFailure(boolean reads, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new CommandFailure(
           ExitCode.NO_QUORUM,

@@ -39,7 +39,7 @@ final class OneLine {
     }
   }
 
-  /** A message with text of others in it, which could steer the terminal. */
+  /** Replaces control characters, so that untrusted text cannot control the terminal. */
   static String printable(String message) {
     StringBuilder plain = new StringBuilder(message.length());
     message.codePoints().forEach(c -> plain.appendCodePoint(isControl(c) ? 0xFFFD : c));

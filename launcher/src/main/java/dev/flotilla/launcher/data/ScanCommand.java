@@ -68,7 +68,7 @@ public final class ScanCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private final List<JsonNode> rows = new ArrayList<>();
-  private boolean headed;
+  private boolean headerPrinted;
 
   public ScanCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -82,16 +82,16 @@ public final class ScanCommand implements Callable<Integer> {
     if (values && !options.json()) {
       throw CommandFailure.usage("--values needs -o json", "A value may have many lines.");
     }
-    boolean more = walk(options.client());
+    boolean more = printPages(options.client());
     printRows();
     if (more) {
-      sayThatMoreFollow();
+      printTruncationNote();
     }
     return ExitCode.DONE;
   }
 
   /** Prints pages as they arrive. Returns whether more keys follow. */
-  private boolean walk(KvClient client) {
+  private boolean printPages(KvClient client) {
     long printed = 0;
     String cursor = "";
     Map<String, String> range =
@@ -163,7 +163,7 @@ public final class ScanCommand implements Callable<Integer> {
 
   /** Prints the buffered rows. Prints the headings once, even without rows. */
   private void printRows() {
-    if (keysOnly || options.json() || (headed && rows.isEmpty())) {
+    if (keysOnly || options.json() || (headerPrinted && rows.isEmpty())) {
       return;
     }
     Table table = new Table("KEY", ">REVISION", ">SIZE", "EXPIRES");
@@ -175,12 +175,12 @@ public final class ScanCommand implements Callable<Integer> {
           key.path("size").asLong(0),
           expires == 0 ? "" : Instant.ofEpochMilli(expires).toString());
     }
-    table.lines(terminal::dim).stream().skip(headed ? 1 : 0).forEach(terminal::line);
-    headed = true;
+    table.lines(terminal::dim).stream().skip(headerPrinted ? 1 : 0).forEach(terminal::line);
+    headerPrinted = true;
     rows.clear();
   }
 
-  private void sayThatMoreFollow() {
+  private void printTruncationNote() {
     if (options.json()) {
       terminal.problem(Json.text(Json.object("note", "more keys follow", "limit", limit)));
     } else {

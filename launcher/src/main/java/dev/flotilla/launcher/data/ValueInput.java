@@ -50,7 +50,8 @@ final class ValueInput {
   }
 
   /**
-   * Refuses a closed standard input: the first file that the JVM opened then has its descriptor.
+   * Returns standard input, or fails if it was closed. In that case descriptor 0 refers to the
+   * first file that the JVM opened.
    */
   static InputStream standardInput() {
     try {

@@ -77,10 +77,10 @@ public final class BalancerCommand implements Callable<Integer> {
                   + "=HOST:PORT"
                   + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
         });
-    // Several balancers may log to one directory, so any but the one in the cluster file has its
-    // port in the log's name.
-    boolean usual = listen.equals(clusterOption.config(Overrides.none()).balancer().listen());
-    String log = usual ? "balancer" : "balancer-" + listen.port();
+    // Several balancers may share a log directory. Add the port to the log's name if the address
+    // differs from the cluster file's.
+    boolean hasConfiguredAddress = listen.equals(clusterOption.config(Overrides.none()).balancer().listen());
+    String log = hasConfiguredAddress ? "balancer" : "balancer-" + listen.port();
     StopSignals signals =
         ServerStart.begin(
             terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);

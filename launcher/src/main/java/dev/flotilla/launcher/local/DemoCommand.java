@@ -66,7 +66,7 @@ public final class DemoCommand implements Callable<Integer> {
     try {
       findings = new DemoTour(output.json() ? terminal.withoutText() : terminal, data).walk();
     } catch (CommandFailure e) {
-      // Its own advice is for a cluster that goes on running.
+      // Replace the advice, which assumes that the cluster is still running.
       throw new CommandFailure(
           e.exitCode(),
           "The demo ended early: " + e.text(),
@@ -110,12 +110,10 @@ public final class DemoCommand implements Callable<Integer> {
     return launcher;
   }
 
-  /**
-   * Passes on what {@code flotilla up -o json} says last: a JSON object with an error and advice.
-   */
+  /** Converts the last error line of {@code flotilla up -o json} to a failure. */
   static CommandFailure notStarted(String errors) {
     String last = errors.lines().filter(line -> !line.isBlank()).reduce("", (_, next) -> next);
-    // The JVM's own errors are no JSON.
+    // Errors from the JVM itself are not JSON.
     JsonNode document =
         Json.parseObject(last.getBytes(StandardCharsets.UTF_8))
             .orElseGet(Json.MAPPER::createObjectNode);

@@ -83,21 +83,21 @@ final class DemoTour {
     step(
         KEYS + " keys, each on the disks of a majority before its answer",
         "flotilla set KEY VALUE");
-    long beganNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
     for (int i = 0; i < KEYS; i++) {
       put("demo/" + i, "value " + i);
     }
     KvClient.Answer written = put(KEY, "hello");
-    long writeMillis = millisSince(beganNanos);
+    long writeMillis = millisSince(startNanos);
     String group = written.group();
     terminal.line(
         "Written in %d ms, one after the other. %s is in %s.".formatted(writeMillis, KEY, group));
     String leader = leaderOf(group);
     step("The leader of " + group + " dies", "flotilla chaos kill " + leader);
     terminal.line(terminal.red(act(Action.KILL, leader)));
-    beganNanos = System.nanoTime();
+    startNanos = System.nanoTime();
     put(KEY, "hello again");
-    long nextWriteMillis = millisSince(beganNanos);
+    long nextWriteMillis = millisSince(startNanos);
     String nextLeader = leaderOf(group);
     terminal.line(
         "The next write to %s was answered after %s: a follower noticed, was elected, and holds"
@@ -118,12 +118,12 @@ final class DemoTour {
 
     step("The dead node comes back and catches up", "flotilla chaos restart " + leader);
     terminal.line(act(Action.RESTART, leader));
-    beganNanos = System.nanoTime();
+    startNanos = System.nanoTime();
     terminal.progress("waiting for " + leader + " to catch up");
     if (!Poller.SYSTEM.until(() -> hasCaughtUp(leader), WAIT_TIMEOUT, POLL_MILLIS)) {
       throw CommandFailure.noQuorum("Timed out waiting for " + leader + " to catch up.", "");
     }
-    long caughtUpMillis = millisSince(beganNanos);
+    long caughtUpMillis = millisSince(startNanos);
     terminal.line(leader + " holds what the others hold after " + caughtUpMillis + " ms.");
 
     step("All replicas hold the same", "flotilla verify");
@@ -212,7 +212,7 @@ final class DemoTour {
     }
   }
 
-  private static long millisSince(long beganNanos) {
-    return (System.nanoTime() - beganNanos) / 1_000_000;
+  private static long millisSince(long startNanos) {
+    return (System.nanoTime() - startNanos) / 1_000_000;
   }
 }

@@ -100,7 +100,7 @@ public final class LogsCommand implements Callable<Integer> {
     String selector = name == null ? LogSession.LOG : name.equals(AUDIT) ? LogSession.AUDIT : name;
     try (LogSession session = new LogSession(directory, selector, line -> line.contains(grep))) {
       if (session.isEmpty()) {
-        throw nothing(directory);
+        throw noLogsFailure(directory);
       }
       Tail tail = session.tail(lines, follow);
       if (tail.isCut()) {
@@ -117,18 +117,18 @@ public final class LogsCommand implements Callable<Integer> {
   private void follow(LogSession session) throws IOException, InterruptedException {
     BooleanSupplier isAsked = stopping.get();
     while (!isAsked.getAsBoolean()) {
-      List<LogLine> news = session.poll();
-      print(session, news);
+      List<LogLine> newLines = session.poll();
+      print(session, newLines);
       if (terminal.out().checkError()) {
         return; // the reader has gone, as in logs -f | head
       }
-      if (news.isEmpty()) {
+      if (newLines.isEmpty()) {
         sleeper.sleep(POLL_MILLIS);
       }
     }
   }
 
-  private CommandFailure nothing(Path directory) throws IOException {
+  private CommandFailure noLogsFailure(Path directory) throws IOException {
     Set<String> known = LogSession.withEnding(directory, LogSession.LOG).keySet();
     if (name == null || known.isEmpty()) {
       return new CommandFailure(
@@ -146,9 +146,9 @@ public final class LogsCommand implements Callable<Integer> {
                 : "."));
   }
 
-  private void print(LogSession session, List<LogLine> news) {
+  private void print(LogSession session, List<LogLine> newLines) {
     boolean isAudit = AUDIT.equals(name);
-    for (LogLine line : news) {
+    for (LogLine line : newLines) {
       if (output.json()) {
         terminal.line(
             isAudit

@@ -163,7 +163,7 @@ public final class NodeCommand implements Callable<Integer> {
         "Stop that program, or give %s other addresses in %s."
             .formatted(self.name(), clusterOption.configFile()));
     if (isLocal()) {
-      // Only its own, or nodes that start together would write the same files.
+      // Create only this node's certificate, so that concurrent starts write different files.
       CertificateFolder.createLocal(
           cluster, () -> List.of(CertificateNames.of(cluster, self.name())));
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What {@code up} and {@code start} print about a running cluster. */
 final class ReadyScreen {
-  /** A node with more groups shows only how many, and how many of each role. */
+  /** For a node with more groups than this, the table shows counts instead of names. */
   private static final int MAX_NAMED = 4;
 
   private final ClusterFile file;
@@ -35,7 +35,7 @@ final class ReadyScreen {
 
   /**
    * @param headline as in {@code Ready in 5.0 s}
-   * @param view shows roles; null = unknown
+   * @param view the source of the nodes' roles; null = omit roles
    */
   void print(Terminal terminal, String headline, @Nullable ClusterView view) {
     terminal.line(table(terminal, view).text(terminal));
@@ -53,7 +53,7 @@ final class ReadyScreen {
     }
   }
 
-  /** A command to try; with curl, whose keys and values are in Base64, where etcdctl is missing. */
+  /** An example command for the etcd API. Uses curl if etcdctl is not installed. */
   private String etcdCall(String address) {
     return StartScript.isOnPath("etcdctl")
         ? "etcdctl"
@@ -67,12 +67,12 @@ final class ReadyScreen {
             + "/v3/kv/put";
   }
 
-  /** The beginning of a command that may be pasted, with the operator's certificate. */
+  /** {@code curl}, with the admin certificate's options if the cluster uses TLS. */
   String curl() {
     return "curl" + certificates();
   }
 
-  /** Curl's options, which are also etcdctl's. */
+  /** The TLS options, which are the same for curl and etcdctl. */
   private String certificates() {
     return file.adminFiles()
         .map(files ->
@@ -102,7 +102,7 @@ final class ReadyScreen {
     return node.group().isEmpty() ? List.of() : List.of(node.group().split(","));
   }
 
-  /** A cell of the table. */
+  /** The node's roles as a table cell. */
   private static Object roles(Terminal terminal, ClusterView view, int node) {
     List<ClusterView.State> states =
         view.groups().stream()

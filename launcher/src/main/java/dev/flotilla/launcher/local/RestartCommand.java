@@ -42,7 +42,7 @@ public final class RestartCommand implements Callable<Integer> {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
   private static final long POLL_MILLIS = 200;
 
-  /** Entries that a replica may lack when it counts as caught up; writes go on all the time. */
+  /** Maximum lag, in entries, that counts as caught up. Not 0, because writes continue. */
   private static final long MAX_LAG = 1_000;
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
@@ -99,7 +99,7 @@ public final class RestartCommand implements Callable<Integer> {
 
   private void restart(LocalCluster nodes, String node, Supplier<String> problem)
       throws InterruptedException {
-    long beganNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
     try {
       nodes.act(Action.RESTART, node);
     } catch (RefusedException e) {
@@ -113,11 +113,11 @@ public final class RestartCommand implements Callable<Integer> {
           "%s restarted, but %s.".formatted(node, left),
           "The other nodes were left alone. See flotilla status and flotilla logs " + node + ".");
     }
-    long millis = (System.nanoTime() - beganNanos) / 1_000_000;
+    long millis = (System.nanoTime() - startNanos) / 1_000_000;
     terminal.line(node + " restarted and caught up in " + UpCommand.seconds(millis));
   }
 
-  /** Why no node may stop now; empty when one may. */
+  /** Why it is unsafe to stop a node now; empty if it is safe. */
   private static String problem(ClusterView view) {
     return view.groups().stream()
         .map(RestartCommand::problem)

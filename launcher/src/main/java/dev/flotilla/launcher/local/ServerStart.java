@@ -14,8 +14,8 @@ final class ServerStart {
   private ServerStart() {}
 
   /**
-   * Starts logging, warns about variables that name no key and about a folder open to all, and
-   * installs signal handlers. FLOTILLA_LOG_LEVEL replaces the log level INFO.
+   * Starts logging, warns about unknown environment variables and a world-readable directory, and
+   * installs signal handlers. FLOTILLA_LOG_LEVEL overrides the default level INFO.
    *
    * @param directory where the process writes
    * @param log the name of the log

@@ -49,7 +49,7 @@ public final class StartCommand implements Callable<Integer> {
   /** Longer than the timeout of {@code up}, which reports what is missing. */
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(4);
 
-  /** For a cluster that runs already. */
+  /** How long to wait for an already running cluster to be ready. */
   private static final Duration RUNNING_TIMEOUT = Duration.ofSeconds(10);
 
   private static final long POLL_MILLIS = 100;
@@ -98,7 +98,7 @@ public final class StartCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    long beganNanos = outside.poller().nanoTime();
+    long startNanos = outside.poller().nanoTime();
     up.overrides(); // fails when an argument is not KEY=VALUE
     LocalLayout layout = up.layout();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
@@ -106,7 +106,7 @@ public final class StartCommand implements Callable<Integer> {
     Optional<RunningLauncher> running = RunningLauncher.find(directory.path(), outside.locks());
     ClusterFile file =
         running.isPresent() ? alreadyRunning(running.get()) : start(layout, directory, log);
-    long millis = (outside.poller().nanoTime() - beganNanos) / 1_000_000;
+    long millis = (outside.poller().nanoTime() - startNanos) / 1_000_000;
     ReadyScreen screen = new ReadyScreen(file, directory.path());
     if (output.json()) {
       Map<String, @Nullable Object> document = screen.document(millis);
@@ -151,7 +151,7 @@ public final class StartCommand implements Callable<Integer> {
     String script = StartScript.require(outside.script(), "flotilla start");
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
     if (up.fresh()) {
-      // Not left to the new process: it would delete the folder that its own output goes to.
+      // Delete the data here: the new process would delete its own output file.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
         if (UpCommand.clear(directory) && !output.json()) {
           terminal.line("Deleted the data in " + directory.path());
@@ -161,24 +161,24 @@ public final class StartCommand implements Callable<Integer> {
     PrivateDirectory.create(directory.path().resolve("logs"));
     List<String> command = new ArrayList<>(List.of(script));
     command.addAll(up.arguments(directory.path()));
-    long beganMillis = System.currentTimeMillis();
+    long startMillis = System.currentTimeMillis();
     Process process = outside.starter().start(command, log);
-    return await(process, beganMillis, directory.path(), log);
+    return await(process, startMillis, directory.path(), log);
   }
 
-  private ClusterFile await(Process process, long beganMillis, Path directory, Path log)
+  private ClusterFile await(Process process, long startMillis, Path directory, Path log)
       throws IOException, InterruptedException {
     if (!output.json()) {
       terminal.line("Starting in the background, pid " + process.pid() + ". Output: " + log);
     }
     Poller poller = outside.poller();
-    long beganNanos = poller.nanoTime();
+    long startNanos = poller.nanoTime();
     Optional<ClusterFile> ready =
         poller.poll(
             () -> {
-              long seconds = (poller.nanoTime() - beganNanos) / 1_000_000_000L;
+              long seconds = (poller.nanoTime() - startNanos) / 1_000_000_000L;
               terminal.progress("waiting for the cluster, " + seconds + " s");
-              return written(directory, process.pid(), beganMillis)
+              return written(directory, process.pid(), startMillis)
                   .filter(file -> HttpProbe.isReady(file.balancer().http()));
             },
             file -> file.isPresent() || !process.isAlive(),
@@ -197,10 +197,10 @@ public final class StartCommand implements Callable<Integer> {
   }
 
   /** The file of the cluster that was started here, not one of an earlier cluster. */
-  private static Optional<ClusterFile> written(Path directory, long pid, long beganMillis) {
+  private static Optional<ClusterFile> written(Path directory, long pid, long startMillis) {
     try {
       return ClusterFile.read(directory)
-          .filter(file -> file.launcherPid() == pid || file.startedMillis() >= beganMillis);
+          .filter(file -> file.launcherPid() == pid || file.startedMillis() >= startMillis);
     } catch (CommandFailure e) {
       return Optional.empty(); // damaged, and soon replaced
     }

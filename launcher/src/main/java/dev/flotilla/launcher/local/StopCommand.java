@@ -70,7 +70,7 @@ public final class StopCommand implements Callable<Integer> {
     }
     RunningLauncher launcher = running.get();
     long pid = launcher.pid();
-    long beganNanos = poller.nanoTime();
+    long startNanos = poller.nanoTime();
     if (!launcher.terminate() && !launcher.hasEnded()) {
       throw CommandFailure.failed(
           "The system does not let this user end process " + pid + ".",
@@ -82,7 +82,7 @@ public final class StopCommand implements Callable<Integer> {
       killed = launcher.kill();
       ended = poller.until(launcher::hasEnded, KILL_TIMEOUT, POLL_MILLIS);
     }
-    long millis = (poller.nanoTime() - beganNanos) / 1_000_000;
+    long millis = (poller.nanoTime() - startNanos) / 1_000_000;
     if (!ended) {
       throw CommandFailure.failed(
           "Process " + pid + " has not ended after " + millis + " ms.",

@@ -82,16 +82,16 @@ public final class UpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    long beganNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
     LocalLayout layout = options.layout();
     Overrides overrides = options.overrides();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
     try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
-      return run(layout, directory, overrides, beganNanos);
+      return run(layout, directory, overrides, startNanos);
     }
   }
 
-  private int run(LocalLayout layout, DataDirectory directory, Overrides overrides, long beganNanos)
+  private int run(LocalLayout layout, DataDirectory directory, Overrides overrides, long startNanos)
       throws IOException, InterruptedException {
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
     if (options.fresh() && clear(directory)) {
@@ -127,7 +127,7 @@ public final class UpCommand implements Callable<Integer> {
     try (Supervisor supervisor =
         new Supervisor(directory, config, cluster, terminal, signals, etcdProblem)) {
       supervisor.start();
-      int code = serve(config, directory, supervisor, cluster, signals, beganNanos);
+      int code = serve(config, directory, supervisor, cluster, signals, startNanos);
       stop(cluster, supervisor);
       return code;
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -137,8 +137,8 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /**
-   * Why the cluster starts without a port for etcd's clients; null when it has one, or none is
-   * wanted. Many machines have an etcd already, so its port does not stop the rest.
+   * Why the cluster starts without an etcd port; null if it has one or none is configured. A port
+   * conflict is not fatal, because many machines already run etcd.
    */
   private static @Nullable String etcdProblem(ClusterConfig config) {
     if (config.etcdGroup().isEmpty()) {
@@ -231,7 +231,7 @@ public final class UpCommand implements Callable<Integer> {
       Supervisor supervisor,
       RunningCluster cluster,
       StopSignals signals,
-      long beganNanos)
+      long startNanos)
       throws IOException, InterruptedException {
     Readiness found =
         Readiness.await(
@@ -244,7 +244,7 @@ public final class UpCommand implements Callable<Integer> {
     if (found.serves()) {
       directory.markBootstrapped();
       RootToken.createMissing(config).ifPresent(terminal::problem);
-      long millis = (System.nanoTime() - beganNanos) / 1_000_000;
+      long millis = (System.nanoTime() - startNanos) / 1_000_000;
       ReadyScreen screen = new ReadyScreen(supervisor.writeFile(), directory.path());
       if (output.json()) {
         terminal.line(Json.text(screen.document(millis)));
@@ -262,7 +262,7 @@ public final class UpCommand implements Callable<Integer> {
     } else if (!signals.isAsked()) {
       throw CommandFailure.noQuorum(
           "Not ready after %d s: %s."
-              .formatted(Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds(), found.why()),
+              .formatted(Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(), found.why()),
           "The machine may be too busy for so many nodes. The logs are in "
               + config.logDirectory()
               + ".");
@@ -307,12 +307,12 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   private void stop(RunningCluster cluster, Supervisor supervisor) {
-    long beganNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
     // Processes started by hand stop first: they transfer their leaderships to nodes that still
     // run.
     boolean orderly = supervisor.stopExternal(STOP_BUDGET.dividedBy(2));
-    orderly &= cluster.stop(STOP_BUDGET.minusNanos(System.nanoTime() - beganNanos));
-    long millis = (System.nanoTime() - beganNanos) / 1_000_000;
+    orderly &= cluster.stop(STOP_BUDGET.minusNanos(System.nanoTime() - startNanos));
+    long millis = (System.nanoTime() - startNanos) / 1_000_000;
     LOG.info("event=stopped orderly={} millis={}", orderly, millis);
     if (!output.json()) {
       terminal.line(

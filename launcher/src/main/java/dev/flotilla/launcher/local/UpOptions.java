@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
 /** The options of {@code flotilla up}, which {@code flotilla start} passes on to it. */
 public final class UpOptions {
   /** Options that {@code start} handles itself. */
-  private static final Set<String> OF_START = Set.of("--data-dir", "--fresh", "--output");
+  private static final Set<String> HANDLED_BY_START = Set.of("--data-dir", "--fresh", "--output");
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
@@ -143,7 +143,7 @@ public final class UpOptions {
   /** The given options that {@code up} has too. */
   private List<OptionSpec> given() {
     return command.commandLine().getParseResult().matchedOptions().stream()
-        .filter(option -> !OF_START.contains(option.longestName()))
+        .filter(option -> !HANDLED_BY_START.contains(option.longestName()))
         .distinct()
         .toList();
   }

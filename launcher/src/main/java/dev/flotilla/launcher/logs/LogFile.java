@@ -32,7 +32,7 @@ final class LogFile implements Closeable {
 
   private static final int MAX_OLD_FILES = 9;
 
-  /** At the beginning of a line, or in the field {@code at} of an audit event. */
+  /** Matches the timestamp at the start of a line, or in an audit event's field {@code at}. */
   private static final Pattern TIME =
       Pattern.compile("^(?:\\{\"at\":\")?(\\d{4}-\\d\\d-\\d\\dT[^ \"]{6,26})[ \"]");
 
@@ -41,7 +41,7 @@ final class LogFile implements Closeable {
   private final Predicate<String> wanted;
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
 
-  /** The last line, as long as its end is missing. */
+  /** The current incomplete line. */
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
 
   private @Nullable FileChannel channel;
@@ -74,7 +74,7 @@ final class LogFile implements Closeable {
         break;
       }
       if (Objects.equals(key, keyOf(before))) {
-        continue; // the file above, rotated meanwhile
+        continue; // already read: it was rotated in the meantime
       }
       try (LogFile older = new LogFile(name, before, wanted)) {
         Deque<LogLine> earlier = new ArrayDeque<>();

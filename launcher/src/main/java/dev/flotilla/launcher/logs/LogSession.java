@@ -50,7 +50,7 @@ public final class LogSession implements Closeable {
         (name, file) -> logs.computeIfAbsent(name, same -> new LogFile(name, file, wanted)));
   }
 
-  /** The current logs with this ending, by program name. */
+  /** The current logs with this suffix, by program name. */
   public static Map<String, Path> withEnding(Path directory, String ending) throws IOException {
     Map<String, Path> files = new TreeMap<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, "*" + ending)) {
@@ -105,12 +105,12 @@ public final class LogSession implements Closeable {
     if (++polls % POLLS_PER_LISTING == 0) {
       find();
     }
-    List<LogLine> news = new ArrayList<>();
+    List<LogLine> newLines = new ArrayList<>();
     for (LogFile log : logs.values()) {
-      news.addAll(log.poll());
+      newLines.addAll(log.poll());
     }
-    news.sort(Comparator.comparing(LogLine::at));
-    return news;
+    newLines.sort(Comparator.comparing(LogLine::at));
+    return newLines;
   }
 
   public boolean isEmpty() {

@@ -10,24 +10,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives requests precedence over the JVM's optimising compiler. On a machine with few cores that
- * compiler otherwise takes half of the processor during the first minute, when the server is
- * slowest anyway. The quick compiler, which comes first, keeps its priority.
+ * Lowers the priority of the C2 JIT compiler's threads. With few cores, C2 otherwise takes half of
+ * the CPU during the first minute, when the server is slowest anyway. C1 keeps its priority.
  */
 public final class CompilerPriority {
   private static final Logger LOG = LoggerFactory.getLogger(CompilerPriority.class);
 
-  /** With this difference a thread gets a tenth of what others get, and all that they leave. */
-  private static final int NICER = 10;
+  /** Under contention, a thread niced by 10 gets about a tenth of another thread's CPU time. */
+  private static final int NICE_INCREMENT = 10;
 
   private static final int MAX_NICE = 19;
 
-  /** Linux cuts names of threads after 15 characters. */
+  /** Linux truncates thread names to 15 characters. */
   private static final String THREAD = "C2 CompilerThre";
 
   private CompilerPriority() {}
 
-  /** Does nothing on other systems than Linux. */
+  /** Has an effect only on Linux. */
   public static void lower() {
     Path process = Path.of("/proc/self");
     if (!Files.isDirectory(process)) {
@@ -47,9 +46,9 @@ public final class CompilerPriority {
   }
 
   /**
-   * What to run; empty when there is no such thread.
+   * The {@code renice} command; empty if there are no C2 threads.
    *
-   * @param process its folder in the proc file system
+   * @param process the process's directory in {@code /proc}
    */
   static List<String> command(Path process) throws IOException {
     List<String> threads = new ArrayList<>();
@@ -63,13 +62,13 @@ public final class CompilerPriority {
     if (threads.isEmpty()) {
       return threads;
     }
-    int nice = Math.min(nice(process) + NICER, MAX_NICE);
+    int nice = Math.min(nice(process) + NICE_INCREMENT, MAX_NICE);
     List<String> command = new ArrayList<>(List.of("renice", "-n", Integer.toString(nice), "-p"));
     command.addAll(threads);
     return command;
   }
 
-  /** Field 19 of the file; field 2 is a name in parentheses, which may contain blanks. */
+  /** Reads field 19 of {@code stat}. Field 2, the name in parentheses, may contain spaces. */
   private static int nice(Path process) throws IOException {
     String stat = Files.readString(process.resolve("stat"));
     return Integer.parseInt(stat.substring(stat.lastIndexOf(')') + 2).split(" ")[16]);

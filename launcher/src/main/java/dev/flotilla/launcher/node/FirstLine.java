@@ -13,26 +13,26 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells from a connection's first line whether it speaks HTTP or the {@linkplain LineProtocol line
- * protocol}. All calls come from the event loop.
+ * Detects from a connection's first line whether it uses HTTP or the {@linkplain LineProtocol line
+ * protocol}. Runs on the event loop.
  */
 final class FirstLine extends ByteToMessageDecoder {
   /**
-   * SET is no method of HTTP, and its value may be anything. But a web page may send any method,
-   * and a path always begins with a slash.
+   * Matches an HTTP request line. {@code SET key HTTP/1.1} is a command, because any value is
+   * allowed. {@code SET /path HTTP/1.1} counts as HTTP, because a web page can send any method.
    */
   private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
 
-  /** A longer line is no HTTP, and needs a reservation of memory. */
+  /** A longer line is not treated as HTTP and needs a memory reservation. */
   private static final int SMALL_BYTES = KvRequest.Get.INLINE_BYTES;
 
-  /** What the connection speaks. */
+  /** Receives the detected protocol. */
   interface Listener {
-    /** Adds the handlers of HTTP, which get the line again. */
+    /** Adds the HTTP handlers, which then receive the input from the first line on. */
     void http(Channel connection);
 
     /**
-     * @param line without its end
+     * @param line the command, without the line terminator
      */
     void command(Channel connection, ByteString line);
 
@@ -68,7 +68,7 @@ final class FirstLine extends ByteToMessageDecoder {
     if (end >= 0) {
       decide(context, in, length);
     } else if (refusal != null) {
-      // Read to its end: closing earlier would reset the connection, and the answer would be lost.
+      // Discard the rest of the line: closing now would reset the connection and lose the response.
       searched = 0;
       in.skipBytes(length);
     } else {
@@ -84,7 +84,7 @@ final class FirstLine extends ByteToMessageDecoder {
     return reserved ? null : LineProtocol.tooManyRequests();
   }
 
-  /** The last line needs no end. */
+  /** Accepts a last line without a terminator. */
   @Override
   protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (!done && (refusal != null || in.isReadable())) {
@@ -104,7 +104,7 @@ final class FirstLine extends ByteToMessageDecoder {
     if (length <= SMALL_BYTES
         && HTTP.matcher(in.toString(start, length, StandardCharsets.ISO_8859_1)).matches()) {
       listener.http(context.channel());
-      context.pipeline().remove(this); // passes on what it holds
+      context.pipeline().remove(this); // forwards the buffered bytes
       return;
     }
     boolean carriageReturn = length > 0 && in.getByte(start + length - 1) == '\r';
@@ -115,6 +115,6 @@ final class FirstLine extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    context.close(); // the caller has gone
+    context.close(); // the client disconnected
   }
 }

@@ -46,17 +46,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * An HTTP server for a few small pages, and the port of the {@linkplain LineProtocol line
- * protocol}. Each connection carries one request.
+ * A small HTTP server that also serves the {@linkplain LineProtocol line protocol}. Each connection
+ * carries one request.
  *
- * <p>Strangers cannot keep health probes out. A connection without a complete request is closed
- * after a moment, and when too many are open, the one that has waited longest makes room. Requests
- * that take long may not take all places either.
+ * <p>Other clients cannot starve health probes: incomplete requests time out, the oldest waiting
+ * connection is closed at the connection limit, and running requests may use only half of the
+ * connections.
  */
 final class HttpPort implements AutoCloseable {
   static final int MAX_CONNECTIONS = 64;
 
-  /** Requests under way; more are refused, but for {@link #isProbe probes}. */
+  /** Limit for concurrent requests; {@link #isProbe probes} are exempt. */
   static final int MAX_BUSY = 32;
 
   private static final int MAX_REQUEST_BYTES = 64 << 10;
@@ -64,7 +64,7 @@ final class HttpPort implements AutoCloseable {
   /** Connections that may have a long line or a large value in memory. */
   static final int MAX_LARGE = 4;
 
-  /** Also for callers that do not read their answer. */
+  /** Closes every connection eventually, even if the client never reads the response. */
   private static final long MAX_CONNECTION_SECONDS = 60;
 
   /**
@@ -79,7 +79,7 @@ final class HttpPort implements AutoCloseable {
       NodeHttpAccess.Caller caller) {}
 
   /**
-   * @param headers besides type, length and those that every answer has
+   * @param headers added to the standard headers
    */
   record Response(int status, String contentType, String body, Map<String, String> headers) {
     Response(int status, String contentType, String body) {
@@ -96,22 +96,23 @@ final class HttpPort implements AutoCloseable {
   private final ExecutorService workers;
   private final Channel server;
 
-  /** Connections without a complete request, in order of arrival. The event loop's thread only. */
+  /** Connections without a complete request, oldest first. Event loop only. */
   private final Set<Channel> waiting = new LinkedHashSet<>();
 
   private final Semaphore large = new Semaphore(MAX_LARGE);
 
-  /** Connections whose request is being answered. The event loop's thread only. */
+  /** Number of requests in progress. Event loop only. */
   private int busy;
 
   /**
    * Binds the address and serves.
    *
-   * @param name of the threads
-   * @param requestTimeout for a complete HTTP request to arrive. Commands may be typed by hand
+   * @param name prefix of the thread names
+   * @param requestTimeout time limit for receiving an HTTP request; does not apply to line
+   *     commands, which may be typed by hand
    * @param pages answers requests, each on a thread of its own
-   * @param access encrypts, and knows who calls
-   * @param site refuses web pages of others
+   * @param access provides TLS and identifies callers
+   * @param site rejects cross-site requests
    */
   HttpPort(
       String name,
@@ -129,7 +130,7 @@ final class HttpPort implements AutoCloseable {
     this.site = site;
     workers =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name(name + "-http-", 0).factory());
-    // A loop of its own: probes are answered also while the loops of consensus are busy.
+    // A dedicated event loop keeps probes working while the Raft transport's loops are busy.
     loop =
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory(name + "-http", true), NioIoHandler.newFactory());
@@ -138,7 +139,7 @@ final class HttpPort implements AutoCloseable {
             .group(loop)
             .channel(NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
-            // nc ends its output after the command, and still reads the answer.
+            // nc half-closes the connection after the command and still reads the response.
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childHandler(
                 new ChannelInitializer<>() {
@@ -202,7 +203,7 @@ final class HttpPort implements AutoCloseable {
         write(connection, LineProtocol.tooManyRequests());
       } else if (waiting.remove(connection)) {
         beginAnswer(connection);
-        // Text of a large value is not made on the thread that answers, which is the node's.
+        // Encode on the event loop, so that a large value does not block the node's thread.
         commands
             .answer(line, () -> acquireLarge(connection))
             .thenAcceptAsync(answer -> write(connection, answer), connection.eventLoop());
@@ -220,11 +221,11 @@ final class HttpPort implements AutoCloseable {
     }
 
     private boolean acquireLarge(Channel connection) {
-      boolean may = large.tryAcquire();
-      if (may) {
+      boolean acquired = large.tryAcquire();
+      if (acquired) {
         connection.closeFuture().addListener(closed -> large.release());
       }
-      return may;
+      return acquired;
     }
 
     private void write(Channel connection, Map<String, ?> answer) {
@@ -240,7 +241,7 @@ final class HttpPort implements AutoCloseable {
     connection.closeFuture().addListener(closed -> busy--);
   }
 
-  /** Health probes, which must be answered whatever else the port has to do. */
+  /** Whether the path is a health probe, which is answered even under overload. */
   static boolean isProbe(String path) {
     return path.equals("/livez") || path.equals("/readyz");
   }
@@ -309,7 +310,7 @@ final class HttpPort implements AutoCloseable {
           .set(HttpHeaderNames.CONTENT_LENGTH, message.content().readableBytes())
           .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE)
           .set(HttpHeaderNames.CACHE_CONTROL, HttpHeaderValues.NO_STORE)
-          // No browser may take an answer for something else than its type says.
+          // Prevent content sniffing in browsers.
           .set("X-Content-Type-Options", "nosniff");
       response.headers().forEach(message.headers()::set);
       connection.writeAndFlush(message).addListener(ChannelFutureListener.CLOSE);
@@ -317,7 +318,7 @@ final class HttpPort implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      context.close(); // the caller has gone, or sent what is no HTTP
+      context.close(); // the client disconnected or sent invalid HTTP
     }
   }
 }

@@ -29,9 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes to the group {@code meta} what balancers and clients follow. Its leader writes the first
- * layout; the leader of any group writes the group's members once they differ from the cluster
- * file's, which everybody knows. Tries until it is written or another node leads.
+ * Publishes the cluster layout to the group {@code meta}, where balancers and clients read it. The
+ * leader of {@code meta} writes the initial layout. Each group's leader writes the group's members
+ * once they differ from the cluster file. Writes are retried until they succeed or leadership is
+ * lost.
  */
 final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutPublisher.class);
@@ -50,9 +51,9 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
   private final SequencedSet<Integer> due = new LinkedHashSet<>();
 
   /**
-   * Groups whose members this node has written, or that changed them under another leader, which
-   * may have ended before it wrote the last change. Their members are written even if they are
-   * those of the cluster file again.
+   * Groups whose members must be published even if they match the cluster file again. Either this
+   * node published them before, or they changed under another leader, which may have failed before
+   * publishing the last change.
    */
   private final Set<Integer> changed = new HashSet<>();
 
@@ -67,7 +68,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
   }
 
   /**
-   * @param layout of the cluster file, with the group {@code meta}
+   * @param layout the cluster file's layout, including the group {@code meta}
    */
   static LayoutPublisher start(int self, Layout layout, RaftNode node, MetaStore store) {
     LayoutPublisher publisher = new LayoutPublisher(self, layout, node, store);
@@ -77,10 +78,10 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
 
   @Override
   public synchronized void accept(NodeEvent event) {
-    boolean mayConcernUs =
+    boolean isRelevant =
         event.getKind() == EventKind.EVENT_KIND_LEADER
             || event.getKind() == EventKind.EVENT_KIND_MEMBERS;
-    if (mayConcernUs && event.getLeader() == self && due.add(event.getGroup())) {
+    if (isRelevant && event.getLeader() == self && due.add(event.getGroup())) {
       notifyAll();
     }
     if (event.getKind() == EventKind.EVENT_KIND_MEMBERS && event.getLeader() != self) {
@@ -102,7 +103,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
     }
   }
 
-  /** Waits for a group with news; 0 = closed. */
+  /** Waits for the next group to publish; returns 0 when closed. */
   private synchronized int next() throws InterruptedException {
     while (!closed && due.isEmpty()) {
       wait();
@@ -117,7 +118,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
     }
   }
 
-  /** False = try again. */
+  /** Returns false if the attempt must be retried. */
   private boolean publish(int group) {
     try {
       List<ReplicaStatus> found =
@@ -136,7 +137,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
         begin();
       }
       Members members = CurrentMembers.of(self, found.getFirst());
-      if (hasChanged(group) || !isKnownToAll(group, members)) {
+      if (hasChanged(group) || !matchesClusterFile(group, members)) {
         MetaLayout.change(store, group, members)
             .orTimeout(3 * ANSWER_SECONDS, TimeUnit.SECONDS)
             .join();
@@ -176,7 +177,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
     }
   }
 
-  private boolean isKnownToAll(int group, Members members) {
+  private boolean matchesClusterFile(int group, Members members) {
     Set<GroupView.Member> current = new HashSet<>();
     for (Member member : members.getMembersList()) {
       current.add(new GroupView.Member(member.getNode(), member.getAddress(), member.getVoter()));

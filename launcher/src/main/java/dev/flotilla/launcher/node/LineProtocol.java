@@ -31,11 +31,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands for people with {@code nc}: {@code SET key value}, {@code GET key} and {@code DELETE
- * key}, a line each. The answer is a line of JSON.
+ * A text protocol for use with {@code nc}: {@code SET key value}, {@code GET key} and {@code DELETE
+ * key}. The response is one line of JSON.
  *
- * <p>The node answers for the groups it leads. For others it names the port of the leader, or of a
- * node that knows it. Nothing is sent twice, so a command whose outcome is unknown stays so.
+ * <p>The node serves the groups it leads. For other groups it returns the address of the leader or
+ * of another member. Commands are never retried, so an outcome may be unknown.
  */
 final class LineProtocol {
   private static final int TIMEOUT_MILLIS = 5_000;
@@ -75,9 +75,9 @@ final class LineProtocol {
   /**
    * Completes by the timeout or shortly after, never exceptionally.
    *
-   * @param mayBeLarge asked before a large value is read
+   * @param reserveMemory reserves memory for reading a large value; returns false if none is free
    */
-  CompletableFuture<Map<String, ?>> answer(ByteString line, BooleanSupplier mayBeLarge) {
+  CompletableFuture<Map<String, ?>> answer(ByteString line, BooleanSupplier reserveMemory) {
     if (!line.isValidUtf8()) {
       return refused("BAD_REQUEST", "expected text in UTF-8");
     }
@@ -106,7 +106,7 @@ final class LineProtocol {
       return completed(notLeader(config.hostsOf(group).getFirst()));
     }
     if (get) {
-      return read(owner, key, mayBeLarge);
+      return read(owner, key, reserveMemory);
     }
     Command.Builder command = Command.newBuilder();
     ByteString bytes =
@@ -120,9 +120,9 @@ final class LineProtocol {
             isApplied(reply) ? written(parse(CommandResult.parser(), reply)) : failed(reply));
   }
 
-  /** A large value is left out of the first answer, and is read again once there is room. */
+  /** The first read omits a large value. A second read fetches it after reserving memory. */
   private CompletableFuture<Map<String, ?>> read(
-      int group, ByteString key, BooleanSupplier mayBeLarge) {
+      int group, ByteString key, BooleanSupplier reserveMemory) {
     return read(group, key, KvRequest.Get.INLINE_BYTES)
         .thenCompose(reply -> {
           if (!isApplied(reply)) {
@@ -132,7 +132,7 @@ final class LineProtocol {
           if (result.getValueBytes() == 0) {
             return completed(found(result));
           }
-          return mayBeLarge.getAsBoolean()
+          return reserveMemory.getAsBoolean()
               ? read(group, key, (int) limits.valueBytes())
                   .thenApply(whole ->
                       isApplied(whole) ? found(parse(QueryResult.parser(), whole)) : failed(whole))
@@ -157,7 +157,7 @@ final class LineProtocol {
 
           @Override
           public void flush() {
-            // Nothing is held back.
+            // Replies are not buffered.
           }
         },
         RequestBatch.newBuilder()

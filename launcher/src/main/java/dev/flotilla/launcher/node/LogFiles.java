@@ -23,21 +23,21 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * Logs to files in the data directory, so that the terminal shows only the command's output. Of
- * each log, {@value #KEPT} old files of {@value #MEBIBYTES} MiB are kept.
+ * Logs to files in the data directory, so that the terminal shows only the command's output. Each
+ * log keeps {@value #KEPT} rotated files of {@value #MEBIBYTES} MiB.
  */
 public final class LogFiles {
   private static final int KEPT = 5;
   private static final int MEBIBYTES = 16;
 
   /**
-   * Has the failures of services, and also messages that are no protobuf: those come as a status.
-   * Kept here, because java.util.logging forgets the settings of loggers that nobody holds.
+   * gRPC logs service failures here, and also malformed messages, as status exceptions. The field
+   * keeps the logger's filter alive: java.util.logging references loggers weakly.
    */
   private static final Logger GRPC_CALLS =
       Logger.getLogger("io.grpc.internal.SerializeReentrantCallsDirectExecutor");
 
-  /** Null = lines of the audit log go where other lines do. */
+  /** Null until {@link #start}; audit lines then go to the default log. */
   private static volatile @Nullable RollingFileAppender<ILoggingEvent> auditFile;
 
   private LogFiles() {}
@@ -58,13 +58,11 @@ public final class LogFiles {
     }
   }
 
-  /**
-   * A file that stops at an error. Others hide errors and go on without what they could not write.
-   */
+  /** Stops on a write error, so that the error can be detected. The default appender ignores it. */
   private static final class AuditFile extends RollingFileAppender<ILoggingEvent> {
     @Override
     public void openFile(String name) throws IOException {
-      super.openFile(name); // makes the folder
+      super.openFile(name); // creates the directory
       setOutputStream(new FileOutputStream(name, true));
     }
   }
@@ -114,8 +112,7 @@ public final class LogFiles {
     context.getLogger("io.grpc.netty.NettyServerHandler").setLevel(Level.ERROR);
     context.getLogger("io.grpc.netty.NettyServerStream").setLevel(Level.ERROR);
     GRPC_CALLS.setFilter(record -> !(record.getThrown() instanceof StatusRuntimeException));
-    // It logs a stack trace for each attempt to reach a host without an address. Who dials says so
-    // once.
+    // This logger writes a stack trace for every failed DNS lookup. Our code logs the failure once.
     context.getLogger("io.grpc.internal.ManagedChannelImpl").setLevel(Level.ERROR);
     context.getLogger("io.netty").setLevel(Level.WARN);
     context.getLogger("dev.flotilla").setLevel(Level.toLevel(level, Level.INFO));

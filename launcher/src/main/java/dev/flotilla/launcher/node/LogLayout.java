@@ -10,12 +10,11 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 
 /**
- * The format of log lines: {@code TIME LEVEL [THREAD] LOGGER - MESSAGE}, and below it the stack
- * trace, indented.
+ * The log format: {@code TIME LEVEL [THREAD] LOGGER - MESSAGE}, followed by the indented stack
+ * trace.
  *
- * <p>Messages may quote what strangers sent. So control characters are escaped, and no line but the
- * first of an event begins with anything but a tab: nobody can write a line of their own, or
- * commands for the reader's terminal.
+ * <p>Messages may contain untrusted input. Control characters are escaped and continuation lines
+ * start with a tab, which prevents forged log lines and terminal escape sequences.
  */
 final class LogLayout extends LayoutBase<ILoggingEvent> {
   static final int MAX_LINE_CHARS = 16 << 10;

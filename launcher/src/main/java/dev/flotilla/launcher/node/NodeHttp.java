@@ -149,11 +149,11 @@ public final class NodeHttp implements AutoCloseable {
           404, "there is nothing here; try /raft/status, /status, /cluster, /readyz or /metrics");
     }
     String method = write == null ? "GET" : "POST";
-    String asked = request.method();
-    if (asked.equals("OPTIONS")) {
+    String requestMethod = request.method();
+    if (requestMethod.equals("OPTIONS")) {
       return new Response(200, "text/plain", "", Map.of("Allow", method));
     }
-    if (!asked.equals(method) && !(write == null && asked.equals("HEAD"))) {
+    if (!requestMethod.equals(method) && !(write == null && requestMethod.equals("HEAD"))) {
       Response wrong = problem(405, request.path() + " takes " + method);
       return new Response(405, wrong.contentType(), wrong.body(), Map.of("Allow", method));
     }
@@ -173,9 +173,9 @@ public final class NodeHttp implements AutoCloseable {
    * Cuts the node off from the nodes in a query such as {@code from=n2,n3}; without a query, from
    * all nodes.
    */
-  private Response cut(CuttableTransport line, String query) {
+  private Response cut(CuttableTransport transport, String query) {
     if (query.isEmpty()) {
-      line.cutOff();
+      transport.cutOff();
       LOG.warn("event=chaos-partition from=everybody");
       return json(200, Map.of("cutOffFrom", "everybody"));
     }
@@ -183,13 +183,13 @@ public final class NodeHttp implements AutoCloseable {
     if (nodes.isEmpty()) {
       return problem(400, "expected from=n2,n3 with nodes of this cluster");
     }
-    line.cutOff(nodes.get());
+    transport.cutOff(nodes.get());
     LOG.warn("event=chaos-partition {}", query);
     return json(200, Map.of("cutOffFrom", query));
   }
 
-  private static Response heal(CuttableTransport line) {
-    line.heal();
+  private static Response heal(CuttableTransport transport) {
+    transport.heal();
     LOG.warn("event=chaos-heal");
     return json(200, Map.of("cutOffFrom", "nobody"));
   }
@@ -209,7 +209,7 @@ public final class NodeHttp implements AutoCloseable {
       if (replica.getRole() == Role.ROLE_FAILED) {
         return text(503, replica.getGroupName() + " stopped itself: " + replica.getFailure());
       }
-      String waits =
+      String notReadyReason =
           switch (replica.getMembershipStatus()) {
             case MEMBERSHIP_STATUS_JOINING -> "waits to be added";
             case MEMBERSHIP_STATUS_REPLACED -> "waits to be added again, as another replica";
@@ -219,8 +219,8 @@ public final class NodeHttp implements AutoCloseable {
                 UNRECOGNIZED ->
                 replica.getRole() == Role.ROLE_LEARNER ? "is catching up, without a vote yet" : "";
           };
-      if (!waits.isEmpty()) {
-        return text(503, replica.getGroupName() + " " + waits);
+      if (!notReadyReason.isEmpty()) {
+        return text(503, replica.getGroupName() + " " + notReadyReason);
       }
       if (replica.getLeader() == 0) {
         return text(503, replica.getGroupName() + " has no leader");

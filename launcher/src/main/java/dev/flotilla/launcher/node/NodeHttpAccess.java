@@ -14,9 +14,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may do what at a node's HTTP port. With TLS the caller's certificate decides, and only health
- * probes need none. Without TLS everybody may read and send commands, and only callers on this
- * machine may change the node, unless the configuration trusts the network.
+ * Access control for a node's HTTP port. With TLS, the client certificate determines the rights;
+ * only health probes need none. Without TLS, any caller may read the status and use the line
+ * protocol, but administration needs a local caller or {@code admin: any}.
  */
 final class NodeHttpAccess {
   private static final Set<Role> READERS = Set.of(Role.BALANCER, Role.MONITOR, Role.NODE);
@@ -32,14 +32,14 @@ final class NodeHttpAccess {
     this.tls = credentials == null ? null : credentials.forPublicServer("http/1.1");
   }
 
-  /** Adds the first handler of a new connection. */
+  /** Adds the TLS handler to a new connection, if TLS is configured. */
   void encrypt(Channel connection) {
     if (tls != null) {
       connection.pipeline().addLast(new TlsDetector(tls));
     }
   }
 
-  /** The other end, once it has sent something. Call it on the event loop. */
+  /** Identifies the caller. Call on the event loop, after the first bytes have arrived. */
   Caller caller(Channel connection) {
     if (credentials == null) {
       boolean isTrusted =
@@ -70,16 +70,16 @@ final class NodeHttpAccess {
 
   enum Caller {
     ADMIN,
-    /** On another machine, at a port without TLS. */
+    /** A caller from another machine, when TLS is off. */
     REMOTE,
     CLIENT,
     READER,
-    /** Without a valid certificate that this port accepts. */
+    /** A TLS caller without an accepted certificate. */
     ANONYMOUS,
-    /** Without TLS, at a port with TLS. */
+    /** A plain-text caller on a TLS port. */
     PLAIN_TEXT;
 
-    /** Why a request that reads, or changes something, is refused; null when it is allowed. */
+    /** The reason to deny a request; null if it is allowed. */
     @Nullable String denial(boolean changes) {
       return switch (this) {
         case ADMIN -> null;
@@ -93,7 +93,7 @@ final class NodeHttpAccess {
       };
     }
 
-    /** Whether lines of text are executed, which read and write keys. */
+    /** Whether the caller may read and write keys through the line protocol. */
     boolean mayCommand() {
       return this == ADMIN || this == REMOTE || this == CLIENT;
     }

@@ -54,7 +54,7 @@ import org.slf4j.LoggerFactory;
 public final class NodeInstance {
   private static final Logger LOG = LoggerFactory.getLogger(NodeInstance.class);
 
-  /** Heartbeats of fewer groups cost little, and find a failed replica sooner than keep-alives. */
+  /** With fewer groups, heartbeats are cheap, and they detect failures sooner than keep-alives. */
   private static final int MIN_GROUPS_TO_QUIESCE = 8;
 
   private final ClusterConfig.Node self;
@@ -243,8 +243,8 @@ public final class NodeInstance {
   }
 
   /**
-   * The groups that the node was an initial member of and has no data of, although they are
-   * bootstrapped. It waits for their members, which have the data.
+   * The bootstrapped groups in which the node is an initial member but has no data. The node waits
+   * for the other members to send the data.
    */
   public static List<ClusterConfig.Group> lostBy(ClusterConfig config, ClusterConfig.Node self) {
     return config.groups().stream()

@@ -137,7 +137,7 @@ final class NodeMeters {
     meters.bindTo(registry);
   }
 
-  /** Registers what each group holds. */
+  /** Registers size and revision gauges for each state machine. */
   void states(Map<Integer, StateMachine> machines) {
     machines.forEach((id, machine) -> {
       Tag group = Tag.of("group", groupName.apply(id));

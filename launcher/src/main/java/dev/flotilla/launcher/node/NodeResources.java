@@ -24,18 +24,15 @@ public record NodeResources(
     Network network, RocksDbResources engines, ExecutorService flushes, int cacheBytes)
     implements AutoCloseable {
 
-  /**
-   * The write-back caches of all replicas together may take this fraction of the heap, and so may
-   * their histories.
-   */
+  /** All write-back caches together get 1/HEAP_PART of the heap, as do all change histories. */
   private static final int HEAP_PART = 4;
 
   private static final int MIN_CACHE_BYTES = 256 << 10;
   private static final int MAX_CACHE_BYTES = 256 << 20;
 
   /**
-   * @param nodes in this process. Each needs one event loop, but more loops than processors have no
-   *     use. The folder of the first one takes the files that the installation cannot hold
+   * @param nodes the nodes in this process. Each gets an event loop, up to the number of CPUs.
+   *     Native libraries go to the first node's directory if the installation's cannot be used
    */
   public static NodeResources create(ClusterConfig config, List<ClusterConfig.Node> nodes)
       throws IOException {
@@ -45,7 +42,7 @@ public record NodeResources(
       folders.add(Path.of(installed));
     }
     folders.add(nodes.getFirst().directory().resolve("native"));
-    // Netty unpacks its transport there too; it uses a slower one when it cannot.
+    // Netty unpacks its native transport there too, and falls back to NIO if that fails.
     System.setProperty("io.netty.native.workdir", RocksDbLibrary.load(folders).toString());
     int threads = Math.min(nodes.size(), Math.max(1, Runtime.getRuntime().availableProcessors()));
     List<ClusterConfig.Group> replicas =

@@ -9,8 +9,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
- * Folders for data, logs and dumps. They hold everybody's values, so no other user of the machine
- * may enter them. Files inside need no protection of their own.
+ * Owner-only directories for data, logs and dumps, which contain stored values. Files inside need
+ * no further protection.
  */
 public final class PrivateDirectory {
   private static final FileAttribute<Set<PosixFilePermission>> OWNER_ONLY =
@@ -25,7 +25,7 @@ public final class PrivateDirectory {
         : Files.createDirectories(directory);
   }
 
-  /** Whether any user of the machine can enter the folder, and so read what is in it. */
+  /** Whether every user of the machine can enter the directory. */
   public static boolean isOpenToAll(Path directory) throws IOException {
     if (!isPosix(directory)) {
       return false;

@@ -16,7 +16,7 @@ public final class ProcessEnd implements FatalHandler {
   private final String what;
 
   /**
-   * @param what subject of the message: what ends with the process
+   * @param what the name of the node or cluster, for the error message
    */
   public ProcessEnd(String what) {
     this.what = what;

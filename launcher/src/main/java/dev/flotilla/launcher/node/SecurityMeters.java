@@ -8,7 +8,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a process protects its ports, and until when its certificates last.
+ * Gauges for insecure mode and certificate expiry.
  *
  * @param credentials null = no TLS
  */

@@ -22,8 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Opens the state machines of a node's groups, on RocksDB, in the node's folder. */
 final class StateMachines {
   /**
-   * Nobody compacts the group {@code meta}, and who follows it needs its newest history only. One
-   * transaction writes all groups of a cluster.
+   * {@code meta} compacts its history automatically, because its readers need only recent
+   * revisions. The operation limit is high, because one transaction writes all groups.
    */
   private static final MvccSettings META =
       MvccSettings.of(
@@ -78,8 +78,8 @@ final class StateMachines {
   }
 
   /**
-   * Limits of the replicas, fixed when the cluster begins. A limit above the default applies to
-   * them. One below the default applies only at the balancer, so that it can be raised later.
+   * The state machine's size limits, fixed at bootstrap. A configured limit below the default is
+   * enforced only by the balancer, so that it can be raised later.
    */
   private static KvSettings settings(Tuning tuning) {
     KvSettings base = KvSettings.DEFAULT;

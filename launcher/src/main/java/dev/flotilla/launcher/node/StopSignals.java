@@ -33,7 +33,7 @@ public final class StopSignals {
     return signals;
   }
 
-  /** What a second Ctrl-C still does before it ends the process; must not block. */
+  /** Sets an action to run before a second Ctrl-C halts the process. It must not block. */
   public void beforeHalt(Runnable action) {
     beforeHalt = action;
   }
@@ -52,8 +52,8 @@ public final class StopSignals {
   }
 
   /**
-   * Also stops when standard input ends. The supervisor holds its other end, and the kernel closes
-   * that however the supervisor dies.
+   * Also stops at the end of standard input. The supervisor holds the other end of the pipe, which
+   * the kernel closes even if the supervisor is killed.
    */
   public void watchSupervisor(InputStream in) {
     Thread.ofPlatform()
@@ -85,7 +85,7 @@ public final class StopSignals {
   }
 
   /**
-   * Waits for the first request to stop, or for something else.
+   * Waits for a stop request or for the given future, whichever comes first.
    *
    * @return whether a stop was requested
    */

@@ -1,7 +1,4 @@
-/**
- * One node or one balancer in this JVM: its assembly from the configuration, its HTTP server,
- * metrics and logs, and its end.
- */
+/** Starts and stops a node or balancer in this JVM, with its HTTP server, metrics and logs. */
 @NullMarked
 package dev.flotilla.launcher.node;
 

@@ -40,8 +40,8 @@ public final class ClusterOption {
   }
 
   /**
-   * The balancer, when the cluster is named by its URL, or when nothing says which cluster and
-   * there is none in the default folder.
+   * The balancer URL if one was given. Falls back to the default local port when the option is
+   * absent and the default directory has no cluster.
    */
   public Optional<URI> balancer() {
     if (isUrl()) {
@@ -52,7 +52,7 @@ public final class ClusterOption {
         : Optional.empty();
   }
 
-  /** The cluster file, when the cluster is named by it. */
+  /** The cluster file, if the option specifies one. */
   public Optional<Path> file() {
     return !isUrl() && (text().matches(".*\\.(ya?ml|json)") || Files.isRegularFile(Path.of(text())))
         ? Optional.of(Path.of(text()))
@@ -62,7 +62,7 @@ public final class ClusterOption {
   /**
    * The data directory of a cluster on this machine.
    *
-   * @throws CommandFailure when the cluster is named in another way
+   * @throws CommandFailure when the option is a URL or a user-maintained cluster file
    */
   public Path directory() {
     Optional<Path> file = file();
@@ -77,7 +77,7 @@ public final class ClusterOption {
   }
 
   /**
-   * The cluster file, also that of a data directory.
+   * The given cluster file, or the one in the given data directory.
    *
    * @throws CommandFailure when there is none, or only a balancer is known
    */
@@ -96,7 +96,7 @@ public final class ClusterOption {
     return ClusterYaml.read(configFile(), overrides);
   }
 
-  /** The same with overrides from the environment only. */
+  /** The configuration, with overrides from the environment only. */
   public ClusterConfig config() {
     return config(Overrides.of(List.of(), System.getenv()));
   }
@@ -107,7 +107,7 @@ public final class ClusterOption {
         "Start one with: flotilla up (or say which cluster with --cluster).");
   }
 
-  /** What makes a suggested command address the same cluster. Empty, or begins with a space. */
+  /** The option to append to suggested commands, with a leading space; empty if not needed. */
   public String argument() {
     return isDefault() || text().equals(System.getenv(VARIABLE)) ? "" : " --cluster " + text();
   }

@@ -17,7 +17,7 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Whom to trust for https, and what to prove oneself with. */
+/** Options for the trusted CAs and the client certificate. */
 public final class TlsOptions {
   @Option(
       names = "--ca",
@@ -36,18 +36,18 @@ public final class TlsOptions {
   private @Nullable Path certificate;
 
   /**
-   * What to use; empty when the options name no certificate.
+   * The certificate files to use; empty if there is no client certificate.
    *
-   * @param usual of the cluster in the data directory
+   * @param defaults the files of the cluster in the data directory
    */
-  public Optional<CertificateFiles> files(Optional<CertificateFiles> usual) {
+  public Optional<CertificateFiles> files(Optional<CertificateFiles> defaults) {
     Path own = given(certificate);
     Path authorities = given(file);
     if (own == null) {
-      return authorities == null ? usual : Optional.empty();
+      return authorities == null ? defaults : Optional.empty();
     }
     if (authorities == null) {
-      authorities = usual.map(CertificateFiles::authorities).orElse(own.resolveSibling("ca.crt"));
+      authorities = defaults.map(CertificateFiles::authorities).orElse(own.resolveSibling("ca.crt"));
     }
     String name = String.valueOf(own.getFileName()).replaceFirst("\\.[^.]*$", "");
     return Optional.of(
@@ -63,14 +63,14 @@ public final class TlsOptions {
   }
 
   /**
-   * Null when the system's authorities are to be trusted.
+   * The TLS context; null = use the system's trust store.
    *
-   * @param usual of the cluster in the data directory
+   * @param defaults the files of the cluster in the data directory
    * @throws CommandFailure when a file is missing or wrong
    */
-  @SuppressWarnings("resource") // follows the files until the command ends
-  public @Nullable SSLContext context(Optional<CertificateFiles> usual) {
-    Optional<CertificateFiles> files = files(usual);
+  @SuppressWarnings("resource") // watches the files until the command exits
+  public @Nullable SSLContext context(Optional<CertificateFiles> defaults) {
+    Optional<CertificateFiles> files = files(defaults);
     if (files.isEmpty()) {
       Path authorities = given(file);
       return authorities == null ? null : trusting(authorities);

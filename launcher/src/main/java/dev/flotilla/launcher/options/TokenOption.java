@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The token to log in with. It is no argument, because other users of the machine see those. */
+/** The login token. It is never passed as an argument, because other users can see arguments. */
 public final class TokenOption {
   @Option(
       names = "--token-file",

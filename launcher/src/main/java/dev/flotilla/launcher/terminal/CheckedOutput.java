@@ -30,8 +30,8 @@ public final class CheckedOutput extends FilterOutputStream {
   }
 
   /**
-   * The exit code for a command that ended with the given one: 1 when its output was lost. A reader
-   * that closes the pipe, as in {@code flotilla scan | head}, is no failure.
+   * Changes a successful exit code to 1 if output was lost. A closed pipe, as in {@code flotilla
+   * scan | head}, is not a failure.
    */
   public int exitCode(int code) {
     IOException lost = failure;

@@ -29,7 +29,7 @@ public final class Json {
     return MAPPER.writeValueAsString(document);
   }
 
-  /** Empty when the bytes are no JSON object. */
+  /** Empty when the bytes are not a JSON object. */
   public static Optional<ObjectNode> parseObject(byte[] bytes) {
     try {
       return MAPPER.readTree(bytes) instanceof ObjectNode object

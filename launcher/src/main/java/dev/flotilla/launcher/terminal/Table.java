@@ -15,7 +15,7 @@ public final class Table {
   private static final String GAP = "  ";
 
   private final List<String> headings;
-  private final boolean[] atRight;
+  private final boolean[] rightAligned;
   private final List<List<Cell>> rows = new ArrayList<>();
 
   /**
@@ -23,13 +23,13 @@ public final class Table {
    */
   public Table(String... headings) {
     this.headings = Stream.of(headings).map(text -> text.replaceFirst("^>", "")).toList();
-    this.atRight = new boolean[headings.length];
+    this.rightAligned = new boolean[headings.length];
     for (int column = 0; column < headings.length; column++) {
-      atRight[column] = headings[column].startsWith(">");
+      rightAligned[column] = headings[column].startsWith(">");
     }
   }
 
-  /** A value that is no {@link Cell} is shown as plain text; null as nothing. */
+  /** Adds a row. Values other than {@link Cell} are shown as plain text, and null as empty. */
   public Table row(@Nullable Object... cells) {
     if (cells.length != headings.size()) {
       throw new IllegalArgumentException(
@@ -71,7 +71,7 @@ public final class Table {
       String padding = " ".repeat(widths[column] - width(cell.text()));
       String styled = cell.style().apply(cell.text());
       line.append(column == 0 ? "" : GAP)
-          .append(atRight[column] ? padding + styled : styled + padding);
+          .append(rightAligned[column] ? padding + styled : styled + padding);
     }
     return line.toString().stripTrailing();
   }

@@ -33,7 +33,7 @@ public final class Terminal {
     return new Terminal(System.out, System.err, tty && !dumb, tty && !dumb && !refused);
   }
 
-  /** A terminal that prints only problems, for a command that prints a document instead of text. */
+  /** A terminal that prints only to standard error, for JSON output mode. */
   public Terminal withoutText() {
     return new Terminal(new PrintStream(OutputStream.nullOutputStream()), err, false, false);
   }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks what the state machines of one group do. An entry has the same results on every replica
- * and after every restart, and those that its {@link CommandChecker} expects.
+ * Checks the state machines of one group. Each entry must give the same results on every replica
+ * and after every restart, and the {@link CommandChecker} must accept them.
  */
 final class ApplyChecker {
   private record Applied(long term, long resultsHash) {}

@@ -36,7 +36,7 @@ final class Candidacy {
   void elected(int self, CoreStatus status) {
     Membership membership = status.membership();
     if (status.membershipTerm() == status.term()) {
-      return; // it has appended another membership since
+      return; // the membership has changed since the election
     }
     Set<Integer> counted = new HashSet<>(Set.of(self));
     for (Vote vote : votes) {

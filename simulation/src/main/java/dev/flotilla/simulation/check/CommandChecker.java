@@ -4,9 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import java.util.List;
 
-/**
- * Knows what the commands of one group's state machines mean. Throws a violation when one is wrong.
- */
+/** Checks the command and query results of one group. Throws a violation for a wrong result. */
 public interface CommandChecker {
 
   /** Called once for each entry, in order, when the first replica has applied it. */

@@ -12,10 +12,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiPredicate;
 
-/**
- * Checks that a replica never forgets what it has told others, across restarts: terms, votes,
- * acknowledged entries.
- */
+/** Checks that the terms, votes and acknowledgements that a replica sent survive restarts. */
 final class DurabilityChecker {
   /** The term and the end of the log in a candidate's vote request. */
   private record Campaign(long term, long lastTerm, long lastIndex) {}
@@ -29,8 +26,8 @@ final class DurabilityChecker {
   private final Map<Long, Integer> votes = new HashMap<>();
   private long incarnation;
   private long term;
-  private long heldIndex;
-  private long heldTerm;
+  private long ackedIndex;
+  private long ackedTerm;
 
   DurabilityChecker(String name, Marks marks) {
     this.name = name;
@@ -38,8 +35,8 @@ final class DurabilityChecker {
   }
 
   /**
-   * Sets the incarnation of the replica. A new one, after a wiped or damaged disk, is not bound by
-   * what its predecessor said: its messages do not count until the group admits it again (H50).
+   * Resets the expectations when the incarnation changes after a wiped or damaged disk. That is
+   * safe, because the new replica's messages do not count until the group readmits it (H50).
    */
   private void setIncarnation(long incarnationNow) {
     if (incarnation == incarnationNow) {
@@ -49,8 +46,8 @@ final class DurabilityChecker {
     incarnation = incarnationNow;
     votes.clear();
     term = 0;
-    heldIndex = 0;
-    heldTerm = 0;
+    ackedIndex = 0;
+    ackedTerm = 0;
   }
 
   void asked(int candidate, long inTerm, VoteRequest request) {
@@ -59,9 +56,8 @@ final class DurabilityChecker {
   }
 
   /**
-   * Checks that a vote is for a candidate whose log is at least as up to date as the voter's (H14).
-   * Skips a vote that waited for a slow disk while entries of the term's leader, or of a later one,
-   * arrived.
+   * Checks that the candidate's log is at least as up to date as the voter's (H14). Skips the check
+   * if a slow disk delayed the vote and a leader may have changed the voter's log meanwhile.
    */
   private void checkFreshness(int candidate, long inTerm, CoreStatus status) {
     Campaign campaign = campaigns.get(candidate);
@@ -103,7 +99,7 @@ final class DurabilityChecker {
       }
       case APPEND_ENTRIES_REPLY -> {
         if (message.getAppendEntriesReply().getSuccess() && isForItsLeader(message, log)) {
-          holds(message.getAppendEntriesReply().getMatchIndex(), log);
+          recordAck(message.getAppendEntriesReply().getMatchIndex(), log);
         }
       }
       case APPEND_ENTRIES, HEARTBEAT, HEARTBEAT_REPLY, TIMEOUT_NOW, BODY_NOT_SET -> {}
@@ -129,8 +125,8 @@ final class DurabilityChecker {
     }
   }
 
-  private void holds(long index, ReplicaView view) {
-    if (index <= heldIndex) {
+  private void recordAck(long index, ReplicaView view) {
+    if (index <= ackedIndex) {
       return;
     }
     CoreStatus status = view.status();
@@ -139,8 +135,8 @@ final class DurabilityChecker {
           "acknowledged means held",
           "%s acknowledged %d and its log ends at %d".formatted(name, index, status.lastIndex()));
     }
-    heldTerm = termAt(view, index);
-    heldIndex = index;
+    ackedTerm = termAt(view, index);
+    ackedIndex = index;
   }
 
   private static long termAt(ReplicaView view, long index) {
@@ -152,39 +148,39 @@ final class DurabilityChecker {
 
   /** A newer leader replaced all entries after {@code index}. */
   void truncatedAfter(long index, ReplicaView view) {
-    if (index < heldIndex) {
-      heldIndex = index;
-      heldTerm = index == 0 ? 0 : termAt(view, index);
+    if (index < ackedIndex) {
+      ackedIndex = index;
+      ackedTerm = index == 0 ? 0 : termAt(view, index);
     }
   }
 
   /**
    * Checks a replica that has recovered from its disk.
    *
-   * @param heldIsCommitted whether the entry with this index and term is known to be committed
+   * @param isCommitted whether the entry with this index and term is known to be committed
    */
-  void check(ReplicaView view, BiPredicate<Long, Long> heldIsCommitted) {
+  void check(ReplicaView view, BiPredicate<Long, Long> isCommitted) {
     CoreStatus status = view.status();
     setIncarnation(status.incarnation());
     check(new HardState(status.term(), status.vote()));
-    if (heldIndex <= status.base().index()) {
+    if (ackedIndex <= status.base().index()) {
       return;
     }
-    long found = status.lastIndex() < heldIndex ? 0 : termAt(view, heldIndex);
-    if (found == heldTerm) {
+    long found = status.lastIndex() < ackedIndex ? 0 : termAt(view, ackedIndex);
+    if (found == ackedTerm) {
       return;
     }
     // A newer leader may have replaced the entry in the same pass in which the power was cut. Then
     // the log ends in that leader's term, which a lost write cannot cause.
-    boolean replaced = status.lastTerm() > heldTerm && !heldIsCommitted.test(heldIndex, heldTerm);
+    boolean replaced = status.lastTerm() > ackedTerm && !isCommitted.test(ackedIndex, ackedTerm);
     if (!replaced) {
       throw new Violation(
           "acknowledged means durable",
           "%s acknowledged entry %d of term %d and came back with a log to %d, there of term %d"
-              .formatted(name, heldIndex, heldTerm, status.lastIndex(), found));
+              .formatted(name, ackedIndex, ackedTerm, status.lastIndex(), found));
     }
-    heldIndex = 0;
-    heldTerm = 0;
+    ackedIndex = 0;
+    ackedTerm = 0;
   }
 
   void check(HardState hardState) {

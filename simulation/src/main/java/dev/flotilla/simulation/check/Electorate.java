@@ -9,13 +9,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Checks that a committed entry is safe immediately: no replica without it could be elected by the
- * running replicas, given their logs (thesis 3.6.1). Checking who could win finds errors that
- * otherwise need a rare election, as in the thesis' figure 3.7.
+ * Checks at commit time that no replica without the entry could win an election among the running
+ * replicas (thesis 3.6.1). This finds bugs that would otherwise show only after a rare election, as
+ * in figure 3.7 of the thesis.
  *
- * <p>A correct run always passes. A majority has the entry and, at its index or after it, an entry
- * of the leader's own term. A replica without the entry has a less up-to-date log than each of
- * them. This stays so, because only leaders that have the entry truncate the majority's logs.
+ * <p>There are no false positives. A majority has the entry, and an entry of the leader's term at
+ * or after its index. So each log of that majority is more up to date than any log without the
+ * entry. This remains true, because only leaders with the entry can truncate those logs.
  */
 final class Electorate {
   /**

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupLogs {
   /**
-   * A removed leader may lead for so many more checks: if a snapshot brought the commit of its
-   * removal, it steps down only after the next commit.
+   * Number of checks during which a removed leader may stay leader. If it learned of the committed
+   * removal from a snapshot, it steps down only after the next commit.
    */
-  private static final int MAX_CHECKS_AS_OUTSIDER = 20;
+  private static final int MAX_CHECKS_AFTER_REMOVAL = 20;
 
   /** The position of an entry. */
   private record At(long index, long term) {}
@@ -54,11 +54,8 @@ final class GroupLogs {
     /** The index of the newest membership, as of the last check. */
     long membershipIndex;
 
-    /**
-     * The number of consecutive checks in which it led without being a voter of a settled
-     * membership.
-     */
-    int checksAsOutsider;
+    /** Consecutive checks in which the replica was leader despite its committed removal. */
+    int checksAfterRemoval;
 
     Shadow(CoreStatus status) {
       this.status = status;
@@ -118,8 +115,8 @@ final class GroupLogs {
   private final TreeMap<Long, Membership> committedMemberships = new TreeMap<>();
 
   /**
-   * Indexes at which damaged logs began again, from the position of their state machine. The
-   * membership in force there was lost with the log.
+   * Indexes at which a damaged log was reset to its state machine's applied index. The membership
+   * at such an index was lost with the log.
    */
   private final TreeSet<Long> repairedBases = new TreeSet<>();
 
@@ -130,14 +127,14 @@ final class GroupLogs {
   private final Map<Long, Committers> committers = new HashMap<>();
 
   /**
-   * The voters of which a majority has the entry.
+   * The voters whose majority committed an entry.
    *
    * @param outgoing empty unless the membership was joint
    */
   record Committers(Set<Integer> voters, Set<Integer> outgoing) {
     /**
-     * Reads the leader's membership right after the commit. A joint one beyond the commit index may
-     * have been added since; then only its outgoing voters certainly committed the entry.
+     * Uses the leader's membership right after the commit. An uncommitted joint membership may be
+     * newer than the commit, so then only its outgoing voters count.
      */
     static Committers of(CoreStatus status) {
       Membership membership = status.membership();
@@ -184,9 +181,7 @@ final class GroupLogs {
     return shadow != null && shadow.role == Role.LEADER;
   }
 
-  /**
-   * Forgets a replica that has ended. What it had only in memory does not bind it after a restart.
-   */
+  /** Drops the copy of a stopped replica's log, because a restart may lose volatile state. */
   void forget(int node) {
     shadows.remove(node);
   }
@@ -266,13 +261,13 @@ final class GroupLogs {
    * (thesis 4.2.2).
    */
   private void checkRemovedLeader(int node, CoreStatus status, Shadow shadow) {
-    boolean outside =
+    boolean removedLeader =
         status.role() == Role.LEADER
             && status.membershipSettled()
             && !status.membership().isVoter(node)
             && shadow.hasCommittedInItsTerm();
-    shadow.checksAsOutsider = outside ? shadow.checksAsOutsider + 1 : 0;
-    if (shadow.checksAsOutsider > MAX_CHECKS_AS_OUTSIDER) {
+    shadow.checksAfterRemoval = removedLeader ? shadow.checksAfterRemoval + 1 : 0;
+    if (shadow.checksAfterRemoval > MAX_CHECKS_AFTER_REMOVAL) {
       throw new Violation(
           "a removed leader goes",
           at(node)
@@ -306,21 +301,21 @@ final class GroupLogs {
     if (last == shadow.lastIndex() && status.lastTerm() == shadow.termAt(last)) {
       return;
     }
-    long same = Math.min(last, shadow.lastIndex());
-    while (same > base && term(view, same) != shadow.termAt(same)) {
-      same--;
+    long commonIndex = Math.min(last, shadow.lastIndex());
+    while (commonIndex > base && term(view, commonIndex) != shadow.termAt(commonIndex)) {
+      commonIndex--;
     }
-    if (same < shadow.lastIndex()) {
-      if (last == same) {
+    if (commonIndex < shadow.lastIndex()) {
+      if (last == commonIndex) {
         throw new Violation(
             "entries give way to others only",
-            at(node) + "lost " + (same + 1) + " to " + shadow.lastIndex() + " of its log");
+            at(node) + "lost " + (commonIndex + 1) + " to " + shadow.lastIndex() + " of its log");
       }
-      truncated(node, status, shadow, same);
-      onTruncatedAfter.accept(same);
+      truncated(node, status, shadow, commonIndex);
+      onTruncatedAfter.accept(commonIndex);
     }
-    if (same < last) {
-      add(node, shadow, view.log().entries(same + 1, last));
+    if (commonIndex < last) {
+      add(node, shadow, view.log().entries(commonIndex + 1, last));
     }
   }
 
@@ -328,19 +323,19 @@ final class GroupLogs {
     return view.log().entries(index, index).getFirst().term();
   }
 
-  private void truncated(int node, CoreStatus status, Shadow shadow, long same) {
-    if (shadow.commit > same) {
+  private void truncated(int node, CoreStatus status, Shadow shadow, long commonIndex) {
+    if (shadow.commit > commonIndex) {
       throw new Violation(
           "committed entries stay",
-          at(node) + "lost entries after " + same + ", committed " + shadow.commit);
+          at(node) + "lost entries after " + commonIndex + ", committed " + shadow.commit);
     }
     if (shadow.role == Role.LEADER && shadow.term == status.term()) {
       throw new Violation(
-          "leaders only append", at(node) + "truncated after " + same + " in its own term");
+          "leaders only append", at(node) + "truncated after " + commonIndex + " in its own term");
     }
     marks.hit(Mark.CONFLICT_TRUNCATED);
-    marks.hitIf(shadow.lastIndex() - same > 5, Mark.LONG_TAIL_TRUNCATED);
-    shadow.truncateAfter(same);
+    marks.hitIf(shadow.lastIndex() - commonIndex > 5, Mark.LONG_TAIL_TRUNCATED);
+    shadow.truncateAfter(commonIndex);
   }
 
   private void add(int node, Shadow shadow, List<Entry> added) {
@@ -405,9 +400,9 @@ final class GroupLogs {
    * committed with them (H22).
    */
   private void checkOwnTermIsCounted(int node, CoreStatus status, Shadow shadow) {
-    boolean leadsOn =
+    boolean stillLeader =
         shadow.role == Role.LEADER && status.role() == Role.LEADER && shadow.term == status.term();
-    if (leadsOn
+    if (stillLeader
         && status.commitIndex() > Math.max(shadow.commit, shadow.baseIndex)
         && shadow.termAt(status.commitIndex()) != status.term()) {
       throw new Violation(
@@ -535,20 +530,20 @@ final class GroupLogs {
   }
 
   /**
-   * Whether the membership is the one at the index. An empty membership means unknown, and the
-   * replica that installs it stays passive until its log contains another one. It is valid only
-   * after a damaged log began again, and before the next membership.
+   * Whether the membership matches the one committed at the index. An empty membership means
+   * unknown: a replica that installs it stays passive until the next membership entry. It is
+   * allowed only between a log repair and that entry.
    */
   private boolean isMembershipAt(
       Membership membership, long index, Map.Entry<Long, Membership> committedThere) {
     if (!membership.isEmpty()) {
       return membership.equals(committedThere.getValue());
     }
-    Long blank = repairedBases.floor(index);
-    return blank != null && blank >= committedThere.getKey();
+    Long repairedBase = repairedBases.floor(index);
+    return repairedBase != null && repairedBase >= committedThere.getKey();
   }
 
-  /** Checks the same for a snapshot that is offered, whether or not it is installed later. */
+  /** Checks the membership of an offered snapshot, even if it is never installed. */
   void offered(int node, long index, Membership membership) {
     Map.Entry<Long, Membership> known = committedMemberships.floorEntry(index);
     if (known != null && index <= committed.size() && !isMembershipAt(membership, index, known)) {

@@ -42,9 +42,7 @@ public final class InvariantChecker implements RunObserver {
    */
   private static final long CLOCK_TOLERANCE_MILLIS = 60_000;
 
-  /**
-   * A durable image is checked at one in so many opportunities, because recovering it is expensive.
-   */
+  /** Sampling rate (1 in N) for checks of the durable disk image, which are expensive. */
   private static final int IMAGE_EVERY = 40;
 
   private static final int BOUNDS_EVERY_PASSES = 500;
@@ -61,19 +59,19 @@ public final class InvariantChecker implements RunObserver {
   private final Marks marks;
   private final Map<Integer, GroupLogs> logs = new TreeMap<>();
   private final ChainChecker chains = new ChainChecker();
-  private final Map<Integer, ApplyChecker> effects = new TreeMap<>();
+  private final Map<Integer, ApplyChecker> applyCheckers = new TreeMap<>();
 
   /** By group, then by node. */
   private final Map<Integer, Map<Integer, ReplicaChecks>> replicas = new TreeMap<>();
 
-  /** Transfers of snapshots that were offered and have not begun. */
+  /** Ids of snapshot transfers that were offered but have sent no chunk yet. */
   private final Set<Long> offered = new TreeSet<>();
 
   private long passes;
   private long samples;
 
   /**
-   * @param commands knows the commands of a group
+   * @param commands creates the command checker for a group id
    */
   public InvariantChecker(
       World world, RaftOptions raft, WalOptions wal, IntFunction<CommandChecker> commands) {
@@ -83,7 +81,7 @@ public final class InvariantChecker implements RunObserver {
     this.marks = world.marks();
     for (int group : world.topology().groups().keySet()) {
       logs.put(group, new GroupLogs(group, marks, node -> world.host(node).clock().nanoTime()));
-      effects.put(group, new ApplyChecker(group, marks, commands.apply(group)));
+      applyCheckers.put(group, new ApplyChecker(group, marks, commands.apply(group)));
     }
   }
 
@@ -99,7 +97,7 @@ public final class InvariantChecker implements RunObserver {
 
   @Override
   public void started(Host host) {
-    marks.hitIf(host.lives() > 1, Mark.NODE_RESTARTED);
+    marks.hitIf(host.startCount() > 1, Mark.NODE_RESTARTED);
     for (int group : host.groups()) {
       ReplicaView view = host.view(group);
       if (view == null) {
@@ -197,14 +195,14 @@ public final class InvariantChecker implements RunObserver {
     ReplicaChecks replica = replica(node, group);
     replica.noteIdentity(view.status());
     GroupLogs log = logs(group);
-    boolean led = log.leads(node);
+    boolean wasLeader = log.leads(node);
     log.check(node, view, index -> replica.durability.truncatedAfter(index, view));
     chains.check(node, group, view.status());
-    if (!led && view.status().role() == Role.LEADER) {
+    if (!wasLeader && view.status().role() == Role.LEADER) {
       replica.candidacy.elected(node, view.status());
     }
     marks.hitIf(
-        led && host.diskFaults().isSlow() && view.status().role() != Role.LEADER,
+        wasLeader && host.diskFaults().isSlow() && view.status().role() != Role.LEADER,
         Mark.SLOW_DISK_COST_THE_LEADERSHIP);
     Membership membership = view.status().membership();
     marks.hitIf(membership.isJoint(), Mark.JOINT_MEMBERSHIP);
@@ -398,7 +396,7 @@ public final class InvariantChecker implements RunObserver {
     return DeterministicRandom.below(world.random().roll(purpose, samples++), IMAGE_EVERY) == 0;
   }
 
-  /** Checks that what a message says is durable when the message is sent. */
+  /** Checks that the term, vote and acknowledged entry are durable when a message is sent. */
   private void checkImage(Host host, int group, long index, long term) {
     if (host.isImpaired()) {
       return;
@@ -414,7 +412,7 @@ public final class InvariantChecker implements RunObserver {
     }
   }
 
-  /** A log that begins after the position of the state machine needs its snapshot (H33, H42). */
+  /** If the log's base is ahead of the state machine, its snapshot must be durable (H33, H42). */
   private void checkSnapshotOf(Host host, int group, SnapshotMeta base) {
     StateMachine machine = host.machine(group);
     if (machine == null || machine.applied().index() >= base.index() || host.isImpaired()) {
@@ -423,7 +421,7 @@ public final class InvariantChecker implements RunObserver {
     checkStored(host, group, base.index(), "/" + base.index() + "-" + base.term());
   }
 
-  /** Checks that the newest durable snapshot is intact, and not older than the one in a message. */
+  /** Checks that the newest durable snapshot is intact and covers the acknowledged index. */
   private void checkStored(Host host, int group, long index, String name) {
     try {
       String folder = "groups/g" + group + "/snapshots";
@@ -498,14 +496,14 @@ public final class InvariantChecker implements RunObserver {
     return new WatchedMachine(
         host.id(),
         machine,
-        Objects.requireNonNull(effects.get(group)),
+        Objects.requireNonNull(applyCheckers.get(group)),
         () -> latestMillis(group),
         world);
   }
 
   /**
-   * An upper bound for the group's time. Two wall clocks are needed to move that time ahead,
-   * because a quorum of three or more voters has at least two.
+   * An upper bound for the group's clock: the second-highest wall clock plus a tolerance. Advancing
+   * the group's clock takes a quorum, which has at least two nodes.
    */
   private long latestMillis(int group) {
     long[] latest =

@@ -38,7 +38,7 @@ public final class KvCommandChecker implements CommandChecker {
   private final SlotOwners owners;
   private final Map<Caller, Effect> effects = new HashMap<>();
 
-  /** What watchers must see, but for keys that expire. */
+  /** The events that watchers must see, excluding expirations. */
   private final List<Event> changes = new ArrayList<>();
 
   /** The owner of each slot, by epoch; shared by all groups of a run. */
@@ -87,16 +87,16 @@ public final class KvCommandChecker implements CommandChecker {
           owners.assigned(group, command.getAssignSlots());
         }
       }
-      case PUT -> once(index, command.getPut().getKey(), command, result);
-      case DELETE -> once(index, command.getDelete().getKey(), command, result);
-      case ADD -> once(index, command.getAdd().getKey(), command, result);
-      case TOUCH -> once(index, command.getTouch().getKey(), command, result);
+      case PUT -> checkAppliedOnce(index, command.getPut().getKey(), command, result);
+      case DELETE -> checkAppliedOnce(index, command.getDelete().getKey(), command, result);
+      case ADD -> checkAppliedOnce(index, command.getAdd().getKey(), command, result);
+      case TOUCH -> checkAppliedOnce(index, command.getTouch().getKey(), command, result);
       case TICK -> marks.hit(Mark.KEY_EXPIRED);
       case OP_NOT_SET -> {}
     }
   }
 
-  private void once(long index, ByteString key, Command command, CommandResult result) {
+  private void checkAppliedOnce(long index, ByteString key, Command command, CommandResult result) {
     boolean decided =
         result.getStatus() == Status.STATUS_OK
             || result.getStatus() == Status.STATUS_CONDITION_FAILED
@@ -160,10 +160,7 @@ public final class KvCommandChecker implements CommandChecker {
     return Event.newBuilder().setKv(kv).build();
   }
 
-  /**
-   * The changes of keys with a prefix, from a log entry on, before another one. None of these keys
-   * may expire.
-   */
+  /** Changes at log indexes [from, next) to keys with the prefix. The keys must have no TTL. */
   public List<Event> changes(ByteString prefix, long from, long next) {
     return changes.stream()
         .filter(change -> change.getKv().getModRevision() >= from)
@@ -172,7 +169,7 @@ public final class KvCommandChecker implements CommandChecker {
         .toList();
   }
 
-  /** The log entry of the newest change; 0 = none. */
+  /** The log index of the newest change; 0 = none. */
   public long lastChange() {
     return changes.isEmpty() ? 0 : changes.getLast().getKv().getModRevision();
   }

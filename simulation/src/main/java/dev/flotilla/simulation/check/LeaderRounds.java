@@ -11,12 +11,12 @@ import java.util.Set;
 import java.util.function.IntToLongFunction;
 
 /**
- * Checks a leader's heartbeat rounds as the network saw them. A read is answered only after a
- * quorum has answered a round that was sent after the read arrived (H2, H3). A lease is counted
- * from the moment its round was sent (H4).
+ * Checks a leader's heartbeat rounds against the messages on the network. A read may be answered
+ * only after a quorum has acknowledged a round sent after the read arrived (H2, H3). A lease starts
+ * when its round is sent (H4).
  *
- * <p>This class counts all answers that reach the node, even those that the leader must ignore. So
- * it never reports a correct run.
+ * <p>To avoid false positives, all replies that reach the node count, even those that the leader
+ * must ignore.
  */
 final class LeaderRounds {
   private final String name;
@@ -63,7 +63,7 @@ final class LeaderRounds {
       return; // the leader or the quorum has changed since
     }
     long confirmed =
-        reached(status, node -> node == self ? Long.MAX_VALUE : answered.getOrDefault(node, 0L));
+        quorumValue(status, node -> node == self ? Long.MAX_VALUE : answered.getOrDefault(node, 0L));
     if (confirmed <= arrival.round()) {
       throw new Violation(
           "reads wait for a later round",
@@ -78,7 +78,7 @@ final class LeaderRounds {
         || status.term() != term) {
       return;
     }
-    long since = reached(status, node -> node == self ? nowNanos : sentNanosOf(node));
+    long since = quorumValue(status, node -> node == self ? nowNanos : sentNanosOf(node));
     long end = since + options.electionTimeoutMinNanos() - options.leaseMarginNanos();
     if (status.leaseEndNanos() > end) {
       throw new Violation(
@@ -94,15 +94,15 @@ final class LeaderRounds {
   }
 
   /** The value that a quorum of the replica's membership has reached. */
-  private static long reached(CoreStatus status, IntToLongFunction of) {
-    long value = reached(status.membership().voters(), of);
+  private static long quorumValue(CoreStatus status, IntToLongFunction valueOfNode) {
+    long value = quorumValue(status.membership().voters(), valueOfNode);
     return status.membership().isJoint()
-        ? Math.min(value, reached(status.membership().outgoingVoters(), of))
+        ? Math.min(value, quorumValue(status.membership().outgoingVoters(), valueOfNode))
         : value;
   }
 
-  private static long reached(Set<Integer> half, IntToLongFunction of) {
-    long[] values = half.stream().mapToInt(Integer::intValue).mapToLong(of).sorted().toArray();
+  private static long quorumValue(Set<Integer> voterIds, IntToLongFunction valueOfNode) {
+    long[] values = voterIds.stream().mapToInt(Integer::intValue).mapToLong(valueOfNode).sorted().toArray();
     return values.length == 0 ? Long.MIN_VALUE / 2 : values[(values.length - 1) / 2];
   }
 }

@@ -3,7 +3,7 @@ package dev.flotilla.simulation.check;
 import dev.flotilla.raft.core.Membership;
 import java.util.Set;
 
-/** Counts quorums without the core's code, so that a bug there cannot hide itself. */
+/** Computes quorums independently of the core, so that the checks do not share its bugs. */
 final class Majorities {
   private Majorities() {}
 

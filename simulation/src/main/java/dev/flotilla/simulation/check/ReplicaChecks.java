@@ -13,12 +13,12 @@ final class ReplicaChecks {
   final LeaderRounds rounds;
   final Candidacy candidacy;
 
-  /** The last index that it has sent as a leader since its last start. */
+  /** The last index that the replica has sent as leader since its last start. */
   long sentUpTo;
 
   private final String name;
 
-  /** Its incarnation when it was last seen as a member; 0 when it is not one. */
+  /** The replica's last seen incarnation; 0 if it was not a member. */
   private long memberIncarnation;
 
   ReplicaChecks(String name, RaftOptions options, Marks marks) {

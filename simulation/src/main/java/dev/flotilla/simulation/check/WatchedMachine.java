@@ -16,19 +16,19 @@ import java.util.function.LongSupplier;
 final class WatchedMachine implements StateMachine {
   private final int node;
   private final StateMachine machine;
-  private final ApplyChecker effects;
+  private final ApplyChecker checker;
   private final LongSupplier latestMillis;
   private final World world;
 
   WatchedMachine(
       int node,
       StateMachine machine,
-      ApplyChecker effects,
+      ApplyChecker checker,
       LongSupplier latestMillis,
       World world) {
     this.node = node;
     this.machine = machine;
-    this.effects = effects;
+    this.checker = checker;
     this.latestMillis = latestMillis;
     this.world = world;
   }
@@ -62,9 +62,9 @@ final class WatchedMachine implements StateMachine {
         throw new Violation("entries are applied in order", "n" + node + " after " + before);
       }
       for (int i = 0; i < entries.size(); i++) {
-        effects.applied(node, entries.get(i), results.get(i));
+        checker.applied(node, entries.get(i), results.get(i));
       }
-      effects.checkState(node, machine.applied(), machine.stateHash());
+      checker.checkState(node, machine.applied(), machine.stateHash());
     });
     return results;
   }
@@ -94,7 +94,7 @@ final class WatchedMachine implements StateMachine {
     byte[] result = machine.query(query, groupMillis);
     world.check(() -> {
       checkTime(groupMillis);
-      effects.queried(node, result);
+      checker.queried(node, result);
     });
     return result;
   }
@@ -131,7 +131,7 @@ final class WatchedMachine implements StateMachine {
             "snapshots never move a state back",
             "n" + node + " from " + before + " to " + machine.applied());
       }
-      effects.checkState(node, machine.applied(), machine.stateHash());
+      checker.checkState(node, machine.applied(), machine.stateHash());
     });
   }
 

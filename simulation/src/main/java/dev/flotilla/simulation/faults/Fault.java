@@ -3,10 +3,10 @@ package dev.flotilla.simulation.faults;
 /**
  * One injected fault.
  *
- * @param atMillis since the run began
+ * @param atMillis start time, relative to the start of the run
  * @param forMillis duration, for kinds that have one
  * @param node the target; 0 = the leader of {@code group} at that moment
- * @param group whose leader is the target, or which group is affected
+ * @param group the affected group
  * @param amount a parameter of the kind; see {@link Kind}
  */
 public record Fault(Kind kind, int atMillis, int forMillis, int node, int group, int amount) {
@@ -16,7 +16,7 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     KILL,
     /** The machine loses power. With amount 1, its peers are not notified of closed connections. */
     POWER_LOSS,
-    /** The machine loses power within a pass, before the amount-th next change of the disk. */
+    /** The machine loses power in the middle of a pass, at the Nth disk change (N = amount). */
     POWER_CUT_INSIDE,
     POWER_LOSS_OF_ALL,
     /** The process is suspended. */
@@ -26,17 +26,17 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** The node is cut off from all others. */
     ISOLATE,
     /**
-     * A leader is cut off together with a balancer (amount) that sends many writes. Its log grows a
-     * tail that no other replica has.
+     * Isolates a leader together with balancer number {@code amount}, which sends many writes. The
+     * leader's log grows an uncommitted tail.
      */
     STRAND,
-    /** The node receives nothing, or with amount 1, nothing that it sends arrives. */
+    /** Drops the node's inbound messages, or its outbound messages if amount is 1. */
     ONE_WAY,
     /**
      * The network splits in two, and only this node reaches both sides; bits as for a partition.
      */
     BRIDGE,
-    /** The node is cut off and reconnected in turns of amount milliseconds each. */
+    /** The node alternates between isolated and connected every {@code amount} milliseconds. */
     FLAPPING,
     /** Messages are lost, repeated, delayed and reordered; amount = severity, 1 to 100. */
     LINK_TROUBLE,
@@ -44,9 +44,9 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     CONNECTION_BREAK,
     /** Each sync of the disk takes amount milliseconds. */
     SLOW_DISK,
-    /** The amount-th next sync fails. */
+    /** The Nth sync from now fails (N = amount). */
     SYNC_FAILURE,
-    /** The amount-th next read fails. */
+    /** The Nth read from now fails (N = amount). */
     READ_FAILURE,
     /** The disk has amount KiB of free space. */
     DISK_FULL,

@@ -18,7 +18,7 @@ public final class FaultPlanner {
   /**
    * Long enough for the leader's log to grow a tail, and for the others to elect another leader.
    */
-  private static final int MIN_STRANDED = 300;
+  private static final int MIN_STRAND_MILLIS = 300;
 
   private final SplittableRandom random;
   private final Topology topology;
@@ -36,22 +36,22 @@ public final class FaultPlanner {
    * @param allowed the kinds that may be drawn
    */
   public List<Fault> draw(Set<Kind> allowed) {
-    EnumSet<Kind> on = EnumSet.noneOf(Kind.class);
+    EnumSet<Kind> enabled = EnumSet.noneOf(Kind.class);
     for (Kind kind : Kind.values()) {
       if (random.nextBoolean() && allowed.contains(kind)) {
-        on.add(kind);
+        enabled.add(kind);
       }
     }
     List<Fault> faults = new ArrayList<>();
-    for (Kind kind : on) {
-      // From one in the whole run to one every 300 ms.
+    for (Kind kind : enabled) {
+      // The rate ranges from about one fault per run to one every 300 ms.
       double perSecond = Math.pow(10, -1.3 + 1.8 * random.nextDouble());
-      int most =
+      int maxCount =
           switch (kind) {
             case POWER_LOSS_OF_ALL, SYNC_FAILURE, READ_FAILURE, DISK_FULL, WIPE, BIT_ROT -> 6;
             default -> 60;
           };
-      int count = Math.clamp(Math.round(perSecond * (toMillis - fromMillis) / 1_000.0), 1, most);
+      int count = Math.clamp(Math.round(perSecond * (toMillis - fromMillis) / 1_000.0), 1, maxCount);
       for (int i = 0; i < count; i++) {
         faults.add(draw(kind));
       }
@@ -65,7 +65,7 @@ public final class FaultPlanner {
     int group = pick(topology.groups().keySet());
     // One in three faults hits a leader, because that has the larger effect.
     int node = random.nextInt(3) == 0 ? 0 : 1 + random.nextInt(topology.nodes());
-    int duration = kind == Kind.STRAND ? MIN_STRANDED + random.nextInt(3_500) : duration();
+    int duration = kind == Kind.STRAND ? MIN_STRAND_MILLIS + random.nextInt(3_500) : duration();
     int amount =
         switch (kind) {
           case POWER_LOSS, ONE_WAY -> random.nextInt(2);

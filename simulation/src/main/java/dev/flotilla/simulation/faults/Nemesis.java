@@ -17,34 +17,34 @@ import org.jspecify.annotations.Nullable;
 public final class Nemesis {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
-  /** Short enough that requested transfers are over when terms must be constant. */
+  /** Short, so that transfers finish before the final check for stable terms. */
   private static final int MAX_TRANSFER_MILLIS = 800;
 
   private final World world;
-  private final LinkConditions usual;
+  private final LinkConditions normalLinks;
   private final Consumer<Balancer> burst;
-  private boolean over;
+  private boolean stopped;
   private long injected;
 
   /**
-   * @param usual link conditions without faults
+   * @param normalLinks link conditions without faults
    * @param burst sends many writes through a balancer
    */
-  public Nemesis(World world, LinkConditions usual, Consumer<Balancer> burst) {
+  public Nemesis(World world, LinkConditions normalLinks, Consumer<Balancer> burst) {
     this.world = world;
-    this.usual = usual;
+    this.normalLinks = normalLinks;
     this.burst = burst;
   }
 
   public void schedule(List<Fault> faults) {
     for (Fault fault : faults) {
-      world.timeline().at(fault.atMillis() * NANOS_PER_MILLI, unlessOver(() -> inject(fault)));
+      world.timeline().at(fault.atMillis() * NANOS_PER_MILLI, unlessStopped(() -> inject(fault)));
     }
   }
 
   /** Ends all faults and injects no more. */
   public void healEverything() {
-    over = true;
+    stopped = true;
     world.balancers().stream()
         .filter(balancer -> !balancer.hasRightRing())
         .forEach(Balancer::restart);
@@ -69,7 +69,7 @@ public final class Nemesis {
       case PARTITION -> partition(fault, 0);
       case LINK_TROUBLE -> {
         world.network().setConditions(trouble(fault.amount()));
-        later(fault, () -> world.network().setConditions(usual));
+        later(fault, () -> world.network().setConditions(normalLinks));
       }
       case MEMBERS -> {
         Host leader = leader(fault.group());
@@ -137,11 +137,11 @@ public final class Nemesis {
    * recover from one damaged replica per group, not from more.
    */
   private void damage(Fault fault, Host host, Runnable damage) {
-    boolean othersAreWhole =
+    boolean othersAreIntact =
         host.groups().stream()
             .flatMap(group -> world.hostsOf(group).stream())
             .noneMatch(node -> node != host.id() && world.host(node).isImpaired());
-    if (othersAreWhole && host.groups().stream().allMatch(this::isSettled)) {
+    if (othersAreIntact && host.groups().stream().allMatch(this::isSettled)) {
       damage.run();
       later(fault, host::start);
     }
@@ -189,12 +189,12 @@ public final class Nemesis {
   }
 
   private void later(Fault fault, Runnable undo) {
-    world.afterMillis(fault.forMillis(), unlessOver(undo));
+    world.afterMillis(fault.forMillis(), unlessStopped(undo));
   }
 
-  private Runnable unlessOver(Runnable action) {
+  private Runnable unlessStopped(Runnable action) {
     return () -> {
-      if (!over) {
+      if (!stopped) {
         action.run();
       }
     };
@@ -255,7 +255,7 @@ public final class Nemesis {
     int period = Math.max(1, fault.amount());
     Fault once = new Fault(Fault.Kind.ISOLATE, fault.atMillis(), period, host.id(), 0, 0);
     for (int at = 0; at < fault.forMillis(); at += 2 * period) {
-      world.afterMillis(at, unlessOver(() -> isolate(once, host, true, true)));
+      world.afterMillis(at, unlessStopped(() -> isolate(once, host, true, true)));
     }
   }
 

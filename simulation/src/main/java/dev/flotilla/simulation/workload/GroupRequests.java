@@ -12,19 +12,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to one group through random balancers, and again until one is applied. Commands
- * must be numbered, because an attempt without an answer may have been applied.
+ * Sends requests to one group through random balancers, with retries. Commands need sequence
+ * numbers, because an unanswered attempt may have been applied.
  */
 final class GroupRequests {
 
-  /** Without an answer so long after the timeout, the balancer's process has ended. */
+  /** With no reply this long after the timeout, the balancer is assumed dead. */
   private static final int GRACE_MILLIS = 300;
 
   private final World world;
   private final int group;
   private final SplittableRandom random;
 
-  /** The leader as far as known; 0 = unknown. */
+  /** The last known leader; 0 = unknown. */
   private int leader;
 
   GroupRequests(World world, int group, SplittableRandom random) {
@@ -34,29 +34,29 @@ final class GroupRequests {
   }
 
   /**
-   * @param request with a timeout
-   * @param attempts at most
-   * @param done gets the reply; null when no attempt was applied as far as known
+   * @param request must have a timeout
+   * @param attempts maximum number of attempts
+   * @param done receives the reply, or null if no attempt is known to have been applied
    */
   void send(Request request, int attempts, Consumer<@Nullable Reply> done) {
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
-    int life = balancer.lives();
-    boolean[] over = new boolean[1];
+    int generation = balancer.startCount();
+    boolean[] completed = new boolean[1];
     balancer.send(
         leader == 0 || attempts == 1 ? anyNode() : leader,
         request.toBuilder().setGroup(group),
         reply -> {
-          if (!over[0] && life == balancer.lives()) {
-            over[0] = true;
+          if (!completed[0] && generation == balancer.startCount()) {
+            completed[0] = true;
             answered(request, attempts, reply, done);
           }
         });
     world.afterMillis(
         request.getTimeoutMillis() + GRACE_MILLIS,
         () -> {
-          if (!over[0]) {
-            over[0] = true;
-            again(request, attempts, done);
+          if (!completed[0]) {
+            completed[0] = true;
+            retry(request, attempts, done);
           }
         });
   }
@@ -73,10 +73,10 @@ final class GroupRequests {
       return;
     }
     leader = reply.getError() == ErrorCode.ERROR_CODE_NOT_LEADER ? reply.getLeader().getNode() : 0;
-    again(request, attempts, done);
+    retry(request, attempts, done);
   }
 
-  private void again(Request request, int attempts, Consumer<@Nullable Reply> done) {
+  private void retry(Request request, int attempts, Consumer<@Nullable Reply> done) {
     world.afterMillis(
         5 + random.nextInt(100),
         () -> {

@@ -19,21 +19,21 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the events of one group, of either kind, from whatever replica answers. Every expected
- * event must come once, in order, and each revision as a whole.
+ * Watches one KV or MVCC group through random replicas. Checks that every expected event arrives
+ * once and in order, and that no revision is split across pages.
  */
 final class GroupWatcher {
-  /** What must come. */
+  /** Provides the expected events. */
   interface Expectation {
-    /** The events of the watched keys from a revision on, before another one. */
+    /** The events of the watched keys at revisions [from, next). */
     List<Event> events(long from, long next);
 
-    /** What counts of an event that has come. */
+    /** Removes the fields of a received event that are not compared. */
     default Event seen(Event event) {
       return event;
     }
 
-    /** Whether a replica may have forgotten what happened at this revision. */
+    /** Whether a replica may report this revision as compacted. */
     boolean mayBeForgotten(long revision);
 
     Mark awaited();
@@ -53,15 +53,15 @@ final class GroupWatcher {
   private final ByteString rangeEnd;
   private final boolean longPolls;
 
-  /** Whether it has read all there was, and the next read waits for more. */
+  /** Whether the watcher has caught up and its next read is a long poll. */
   private boolean isWaiting;
 
-  /** Whether it reads what the leader has, and no longer what any replica has. */
+  /** Whether reads are linearizable instead of stale. */
   private boolean finalRead;
 
   private long position = 1;
 
-  /** All events up to this log index have come. */
+  /** All events up to this log index have been received. */
   private long index;
 
   GroupWatcher(
@@ -80,12 +80,12 @@ final class GroupWatcher {
     this.longPolls = random.nextBoolean();
   }
 
-  /** The revision that it reads next. */
+  /** The next revision to read. */
   long position() {
     return position;
   }
 
-  /** A replica that was removed from the group may lag for ever, so the last read avoids it. */
+  /** Switches to reading from the leader, because a removed replica may lag forever. */
   void beginFinalRead() {
     finalRead = true;
   }

@@ -36,13 +36,16 @@ public final class KvWorkload extends Workload {
       return checker.changes(WATCHED, from, next);
     }
 
-    /** A revision has its own test. A delete that returns the value does not tell it. */
+    /**
+     * Ignores the key's revision, which is tested separately: a delete that returns the old value
+     * does not report the new revision.
+     */
     @Override
     public Event seen(Event event) {
       return event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build();
     }
 
-    /** A replica that was started again has only what it applies since. */
+    /** Always true: a replica loses its change history on restart. */
     @Override
     public boolean mayBeForgotten(long revision) {
       return true;

@@ -27,7 +27,7 @@ final class MvccClient extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 700;
   private static final int MAX_ATTEMPTS = 12;
 
-  /** What was acknowledged in a group so far, to anyone. */
+  /** The highest index and revision acknowledged to any client of a group. */
   static final class Known {
     private long index;
     private long revision;
@@ -35,7 +35,7 @@ final class MvccClient extends SequentialClient {
 
   private final MvccModel model;
   private final Known known;
-  private final RandomMvccRequests drawn;
+  private final RandomMvccRequests generator;
   private final GroupRequests requests;
   private final long id;
   private long seq;
@@ -51,7 +51,7 @@ final class MvccClient extends SequentialClient {
     super(world, plan, random);
     this.model = model;
     this.known = known;
-    this.drawn = new RandomMvccRequests(random.split());
+    this.generator = new RandomMvccRequests(random.split());
     this.requests = new GroupRequests(world, group, random.split());
     this.id = random.nextLong() | 1;
   }
@@ -63,12 +63,12 @@ final class MvccClient extends SequentialClient {
   @Override
   void begin() {
     if (random.nextInt(100) < plan.readPercent()) {
-      read(drawn.range(known.revision).build(), this::think);
+      read(generator.range(known.revision).build(), this::think);
       return;
     }
     seq++;
     Command command =
-        drawn.command(known.revision).toBuilder()
+        generator.command(known.revision).toBuilder()
             .setClientIdLow(id)
             .setSeq(seq)
             .setAckedBelow(seq)
@@ -84,7 +84,7 @@ final class MvccClient extends SequentialClient {
         this::think);
   }
 
-  /** Reads linearizably, until there is an answer or the client has tried often enough. */
+  /** Runs a linearizable read, with a limited number of attempts. */
   void read(RangeRequest range, Runnable done) {
     Query query = Query.newBuilder().setRange(range).build();
     send(
@@ -117,7 +117,7 @@ final class MvccClient extends SequentialClient {
         });
   }
 
-  /** An answer shows everything that was acknowledged before the question. */
+  /** Checks that a reply reflects everything acknowledged before its request. */
   private void checkFresh(Reply reply, long revision, Known before) {
     if (revision < before.revision || reply.getIndex() < before.index) {
       throw new Violation(

@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Clients and watchers of ordered stores, each of one group. */
+/** Clients and watchers of the MVCC store. Each uses a single group. */
 public final class MvccWorkload extends Workload {
   private static final int WATCHERS = 2;
 
@@ -51,10 +51,10 @@ public final class MvccWorkload extends Workload {
     }
     for (int group : groups) {
       SplittableRandom random = world.randomStream(9_500 + group, 1);
-      RandomMvccRequests drawn = new RandomMvccRequests(random);
+      RandomMvccRequests generator = new RandomMvccRequests(random);
       for (int i = 0; i < WATCHERS; i++) {
         SplittableRandom own = random.split();
-        ByteString key = i == 0 ? ByteString.EMPTY : drawn.key();
+        ByteString key = i == 0 ? ByteString.EMPTY : generator.key();
         ByteString rangeEnd = i == 0 ? ByteString.EMPTY : MvccRequests.ALL;
         StoreEvents expected = new StoreEvents(model(group), key, rangeEnd);
         watchers.add(new GroupWatcher(world, group, expected, own, key, rangeEnd));
@@ -128,7 +128,7 @@ public final class MvccWorkload extends Workload {
             .setGroup(group)
             .setTimeoutMillis(1_000)
             .build();
-    // Only a leader takes it.
+    // Send to every replica; only a leader accepts the write.
     return () ->
         world.hostsOf(group).forEach(node -> balancer.send(node, request.toBuilder(), _ -> {}));
   }

@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
  * write.
  */
 final class Operations {
-  /** Operations on each key that are reserved for the final read. */
-  private static final int ROOM_FOR_THE_END = 10;
+  /** Number of operations per key that are reserved for the final read. */
+  private static final int FINAL_READ_RESERVE = 10;
 
   private static final int DRAWS = 8;
 
   /** Every third key is a counter. */
-  private static final int COUNTERS = 3;
+  private static final int COUNTER_EVERY = 3;
 
-  /** The distance between numbers that a put writes to counters; increments add far less. */
-  private static final long FAR_APART = 1_000_000;
+  /** Spacing of the values that puts write to counters; much larger than any increment. */
+  private static final long COUNTER_SPACING = 1_000_000;
 
   private static final String EXPIRING = "expiring-";
 
@@ -80,14 +80,14 @@ final class Operations {
     return new Drawn(key, put, new Action.Put(name, condition));
   }
 
-  /** Null when the drawn keys have no room for more operations. */
+  /** Generates an operation; null if all keys tried have reached their operation limit. */
   @Nullable Drawn draw(SplittableRandom random) {
     if (random.nextInt(100) < plan.expiringPercent()) {
       return expiring(random);
     }
     for (int i = 0; i < DRAWS; i++) {
       String key = key(random.nextInt(plan.keys()));
-      if (recorder.room(key) > ROOM_FOR_THE_END) {
+      if (recorder.room(key) > FINAL_READ_RESERVE) {
         return random.nextInt(100) < plan.readPercent() ? get(key, random) : write(key, random);
       }
     }
@@ -115,13 +115,13 @@ final class Operations {
   }
 
   private static boolean isCounter(String key) {
-    return (key.charAt(key.length() - 1) - '0') % COUNTERS == COUNTERS - 1;
+    return (key.charAt(key.length() - 1) - '0') % COUNTER_EVERY == COUNTER_EVERY - 1;
   }
 
   /** Mostly increments. An occasional put checks that increments continue from the stored value. */
   private Drawn count(String key, Condition condition, SplittableRandom random) {
     if (!condition.equals(Condition.NONE) || random.nextInt(8) == 0) {
-      String value = Long.toString(++values * FAR_APART);
+      String value = Long.toString(++values * COUNTER_SPACING);
       return put(key, value, bytes(value), condition, 0);
     }
     long by = random.nextInt(-5, 10);

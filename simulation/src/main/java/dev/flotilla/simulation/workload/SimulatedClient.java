@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the sharded store. A client that numbers its commands itself repeats a command with
- * an unknown outcome, with the same number, through the next balancer.
+ * A client of the sharded store. If it assigns its own sequence numbers, it retries after an
+ * unknown outcome with the same number through the next balancer.
  */
 final class SimulatedClient extends SequentialClient {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -29,26 +29,26 @@ final class SimulatedClient extends SequentialClient {
   private static final int MAX_ATTEMPTS = 4;
 
   /**
-   * One put in so many takes the number of the command before it, as from a client that restarts
-   * with an old count. Only puts do: no two are equal, so none can be taken for a retry.
+   * One in N puts reuses the previous sequence number, like a client that restarts with a stale
+   * counter. Only puts do this: their values are unique, so they cannot be mistaken for retries.
    */
-  private static final int REUSED_NUMBERS = 20;
+  private static final int REUSE_SEQ_EVERY = 20;
 
   /**
-   * A number with an unknown outcome is acknowledged after so many further ones. Until then, a copy
-   * of its command that arrives late still takes effect.
+   * After this many further commands, the client acknowledges a sequence number with an unknown
+   * outcome. Until then, a delayed copy of that command can still take effect.
    */
   private static final int MAX_UNACKNOWLEDGED = 5;
 
   private final Operations operations;
   private final Recorder.Worker worker;
   private final ReadsCheck reads;
-  private final boolean numbersItself;
+  private final boolean assignsOwnSeq;
   private final long clientHigh;
   private final long clientLow;
   private long seq;
 
-  /** Commands with lower numbers are over: late copies of them are refused. */
+  /** Commands with lower sequence numbers are finished; delayed copies are rejected. */
   private long ackedBelow = 1;
 
   /** The lowest number with an unknown outcome that is not acknowledged; 0 for none. */
@@ -67,7 +67,7 @@ final class SimulatedClient extends SequentialClient {
     this.operations = operations;
     this.worker = worker;
     this.reads = reads;
-    this.numbersItself = random.nextInt(100) < plan.ownIdentityPercent();
+    this.assignsOwnSeq = random.nextInt(100) < plan.ownIdentityPercent();
     this.clientHigh = random.nextLong();
     this.clientLow = random.nextLong() | 1;
   }
@@ -80,11 +80,11 @@ final class SimulatedClient extends SequentialClient {
     }
     busy = true;
     @Nullable CallerIdentity identity = null;
-    if (numbersItself && drawn.request().command()) {
+    if (assignsOwnSeq && drawn.request().command()) {
       boolean reuse =
           seq > 0
               && drawn.request() instanceof KvRequest.Put
-              && random.nextInt(REUSED_NUMBERS) == 0;
+              && random.nextInt(REUSE_SEQ_EVERY) == 0;
       seq = reuse ? seq : seq + 1;
       identity = new CallerIdentity(clientHigh, clientLow, seq, Math.min(ackedBelow, seq));
     }
@@ -99,17 +99,17 @@ final class SimulatedClient extends SequentialClient {
       Recorder.@Nullable Pending pending,
       ReadsCheck.Since since) {}
 
-  private void attempt(Call call, int through, int attempt) {
-    Balancer balancer = world.balancers().get(through % world.balancers().size());
+  private void attempt(Call call, int balancerIndex, int attempt) {
+    Balancer balancer = world.balancers().get(balancerIndex % world.balancers().size());
     long number = ++callNumber;
-    int life = balancer.lives();
+    int generation = balancer.startCount();
     balancer
         .router()
         .execute(call.drawn().request(), new CallOptions(CALL_TIMEOUT_NANOS, call.identity()))
         .thenAccept(answer -> {
-          if (number == callNumber && life == balancer.lives()) {
+          if (number == callNumber && generation == balancer.startCount()) {
             callNumber++;
-            answered(call, through, attempt, answer);
+            answered(call, balancerIndex, attempt, answer);
           }
         });
     world
@@ -119,12 +119,12 @@ final class SimulatedClient extends SequentialClient {
             () -> {
               if (number == callNumber) {
                 callNumber++;
-                inDoubt(call, through, attempt);
+                inDoubt(call, balancerIndex, attempt);
               }
             });
   }
 
-  private void answered(Call call, int through, int attempt, KvAnswer answer) {
+  private void answered(Call call, int balancerIndex, int attempt, KvAnswer answer) {
     world
         .trace()
         .event(0, call.drawn().action().toString(), worker.process(), answer.term(), attempt);
@@ -132,7 +132,7 @@ final class SimulatedClient extends SequentialClient {
       marks.hit(
           failed.outcome() == OutcomeCode.UNKNOWN ? Mark.COMMAND_UNKNOWN : Mark.COMMAND_REFUSED);
       if (failed.outcome() == OutcomeCode.UNKNOWN) {
-        inDoubt(call, through, attempt);
+        inDoubt(call, balancerIndex, attempt);
       } else {
         end(call, Recorder.Pending::refused);
       }
@@ -170,10 +170,10 @@ final class SimulatedClient extends SequentialClient {
     }
   }
 
-  private void inDoubt(Call call, int through, int attempt) {
+  private void inDoubt(Call call, int balancerIndex, int attempt) {
     if (call.identity() != null && attempt < MAX_ATTEMPTS) {
       record(call, Recorder.Pending::attemptInDoubt);
-      attempt(call, through + 1, attempt + 1);
+      attempt(call, balancerIndex + 1, attempt + 1);
       return;
     }
     // The command may still take effect later.

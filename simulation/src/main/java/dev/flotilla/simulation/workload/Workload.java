@@ -47,15 +47,15 @@ public abstract sealed class Workload permits KvWorkload, MvccWorkload {
     }
   }
 
-  /** Draws one write of a burst. The result sends it. */
+  /** Generates one write of a burst, and returns a task that sends it. */
   abstract Runnable burstWrite(Balancer balancer, int number, SplittableRandom random);
 
-  /** Reads everything once more. */
+  /** Starts the final read of all keys. */
   public abstract void beginFinalRead();
 
   public abstract boolean isFinalReadComplete();
 
-  /** For the report of a run that does not finish. */
+  /** Describes the progress of the final read, for failure reports. */
   public abstract String finalReadProgress();
 
   /** Checks the history and returns the number of operations in it. */

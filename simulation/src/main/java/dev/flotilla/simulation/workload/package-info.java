@@ -1,6 +1,6 @@
 /**
- * Simulated clients: their operations, their retries, and the check of what they were told. Classes
- * named Kv use the sharded store, classes named Mvcc the ordered one.
+ * Simulated clients: operations, retries and checks of the responses. Kv classes use the sharded
+ * store, and Mvcc classes use the MVCC store.
  */
 @NullMarked
 package dev.flotilla.simulation.workload;

@@ -52,7 +52,7 @@ public final class Balancer {
   private SlotTable slots;
   private Links links;
   private Router router;
-  private int lives = 1;
+  private int startCount = 1;
 
   Balancer(World world, int id) {
     this.world = world;
@@ -66,9 +66,9 @@ public final class Balancer {
     return id;
   }
 
-  /** The number of processes so far. A request to an earlier one is never answered. */
-  public int lives() {
-    return lives;
+  /** The number of starts. Requests sent before the latest start are never answered. */
+  public int startCount() {
+    return startCount;
   }
 
   public Router router() {
@@ -98,11 +98,11 @@ public final class Balancer {
   private void restart(SlotTable newSlots) {
     slots = newSlots;
     links.close();
-    lives++;
+    startCount++;
     world.marks().hitOnce(Mark.BALANCER_RESTARTED);
     links = new Links();
     router = newRouter();
-    world.trace().event(id, "restart", lives, 0, 0);
+    world.trace().event(id, "restart", startCount, 0, 0);
   }
 
   void connectionLost(int node) {
@@ -112,11 +112,11 @@ public final class Balancer {
     }
   }
 
-  /** Wraps a task of the current process, so that it does nothing once that has ended. */
+  /** Wraps a task so that it is skipped if the balancer restarts first. */
   public Runnable unlessRestarted(Runnable task) {
-    int life = lives;
+    int generation = startCount;
     return () -> {
-      if (life == lives) {
+      if (generation == startCount) {
         task.run();
       }
     };
@@ -131,9 +131,9 @@ public final class Balancer {
   }
 
   private Router newRouter() {
-    int life = lives;
+    int generation = startCount;
     Timeline timeline = world.timeline();
-    Router made =
+    Router created =
         new Router(
             slots,
             world.topology().groups().keySet().stream().map(this::initialView).toList(),
@@ -145,13 +145,13 @@ public final class Balancer {
                   timeline.after(
                       delayNanos,
                       () -> {
-                        if (!cancelled[0] && life == lives) {
+                        if (!cancelled[0] && generation == startCount) {
                           task.run();
                         }
                       });
                   return () -> cancelled[0] = true;
                 },
-                world.randomStream(id, life)),
+                world.randomStream(id, generation)),
             RouterOptions.defaults(),
             new RouterEvents() {
               @Override
@@ -159,15 +159,15 @@ public final class Balancer {
                 world.marks().hit(Mark.RETRIED);
               }
             });
-    followMembers(made, life);
-    return made;
+    followMembers(created, generation);
+    return created;
   }
 
-  /** Stands for the group meta, which balancers follow. */
-  private void followMembers(Router made, int life) {
-    if (life == lives) {
-      world.hosts().forEach(host -> host.tellMembers(made::learn));
-      world.timeline().after(MEMBERS_EVERY_NANOS, () -> followMembers(made, life));
+  /** Polls the leaders for their members, in place of following the group {@code meta}. */
+  private void followMembers(Router created, int generation) {
+    if (generation == startCount) {
+      world.hosts().forEach(host -> host.reportMembers(created::learn));
+      world.timeline().after(MEMBERS_EVERY_NANOS, () -> followMembers(created, generation));
     }
   }
 }

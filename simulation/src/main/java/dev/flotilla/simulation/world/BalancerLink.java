@@ -113,8 +113,8 @@ final class BalancerLink implements NodeChannel {
   }
 
   /** The connection is lost. Requests that were sent on it may have arrived or not. */
-  void reset(int which) {
-    if (which != connection || closed) {
+  void reset(int lostConnection) {
+    if (lostConnection != connection || closed) {
       return;
     }
     connection++;
@@ -160,7 +160,7 @@ final class BalancerLink implements NodeChannel {
   /** Returns replies on one connection, from one process of the node. */
   private final class ReplyChannel implements ClientChannel {
     private final Host host;
-    private final int life;
+    private final int generation;
     private final int sentOn;
     private final int group;
 
@@ -171,7 +171,7 @@ final class BalancerLink implements NodeChannel {
 
     ReplyChannel(Host host, int sentOn, Request request) {
       this.host = host;
-      this.life = host.lives();
+      this.generation = host.startCount();
       this.sentOn = sentOn;
       this.group = request.getGroup();
       boolean fresh =
@@ -192,19 +192,19 @@ final class BalancerLink implements NodeChannel {
     public void flush() {
       ReplyBatch batch = gathered.build();
       gathered = ReplyBatch.newBuilder();
-      if (batch.getRepliesCount() == 0 || !host.isLiving(life)) {
+      if (batch.getRepliesCount() == 0 || !host.isRunning(generation)) {
         return;
       }
       ByteString bytes = batch.toByteString();
       host.afterWaiting(
-          life,
+          generation,
           () ->
               world
                   .network()
-                  .sendConnected(node, balancer, () -> back(bytes), () -> reset(sentOn)));
+                  .sendConnected(node, balancer, () -> deliverReplies(bytes), () -> reset(sentOn)));
     }
 
-    private void back(ByteString bytes) {
+    private void deliverReplies(ByteString bytes) {
       if (sentOn != connection || closed) {
         return;
       }

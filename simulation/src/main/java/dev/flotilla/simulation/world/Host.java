@@ -42,8 +42,8 @@ public final class Host {
   private final HostDisk diskFaults = new HostDisk(this);
   private final HostClock clock;
   private final Map<Integer, StateMachine> machines = new TreeMap<>();
-  private @Nullable NodeProcess life;
-  private int lives;
+  private @Nullable NodeProcess process;
+  private int startCount;
   private long pausedUntilNanos;
   private @Nullable Exit exit;
   private boolean powerCut;
@@ -70,7 +70,7 @@ public final class Host {
   }
 
   public boolean isUp() {
-    return life != null;
+    return process != null;
   }
 
   public HostClock clock() {
@@ -82,8 +82,8 @@ public final class Host {
   }
 
   /** The number of starts of the node. */
-  public int lives() {
-    return lives;
+  public int startCount() {
+    return startCount;
   }
 
   public SimulatedDisk disk() {
@@ -92,14 +92,14 @@ public final class Host {
 
   /** The current state of a replica; null when the node is down. */
   public @Nullable ReplicaView view(int group) {
-    return life == null ? null : life.runtime().loop().view(group);
+    return process == null ? null : process.runtime().loop().view(group);
   }
 
   public @Nullable StateMachine machine(int group) {
-    return life == null ? null : machines.get(group);
+    return process == null ? null : machines.get(group);
   }
 
-  /** Puts a state machine that the node has opened under observation. */
+  /** Wraps a state machine, so that the observer checks its calls. */
   public StateMachine watch(int group, StateMachine machine) {
     StateMachine watched = world.observer().watched(this, group, machine);
     machines.put(group, watched);
@@ -107,10 +107,10 @@ public final class Host {
   }
 
   public NodeRuntime runtime() {
-    if (life == null) {
+    if (process == null) {
       throw new IllegalStateException("node " + id + " is down");
     }
-    return life.runtime();
+    return process.runtime();
   }
 
   /** Why the last process ended, if it ended by itself; else null. */
@@ -135,7 +135,7 @@ public final class Host {
     impaired = now;
   }
 
-  /** Whether its disk was wiped. Such a node is not started with new groups again (H50). */
+  /** Whether the disk was ever wiped. Such a node must not bootstrap its groups again (H50). */
   public boolean hasLostDisk() {
     return lostDisk;
   }
@@ -152,7 +152,7 @@ public final class Host {
     return pausedUntilNanos;
   }
 
-  /** Runs the action when this process has finished waiting for its disk, if it still runs then. */
+  /** Runs the action after the current pass's disk delay, unless the process has died by then. */
   void afterWaiting(int number, Runnable action) {
     long waited = clock.waitedNanos();
     if (waited == 0) {
@@ -164,25 +164,25 @@ public final class Host {
         .after(
             waited,
             () -> {
-              if (isLiving(number)) {
+              if (isRunning(number)) {
                 action.run();
               }
             });
   }
 
-  boolean isLiving(int number) {
-    return life != null && life.number() == number && !powerCut;
+  boolean isRunning(int number) {
+    return process != null && process.number() == number && !powerCut;
   }
 
   Transport.@Nullable Receiver receiver() {
-    return life == null ? null : life.port().receiver();
+    return process == null ? null : process.port().receiver();
   }
 
-  /** Passes on the members of all groups that this node leads, as it writes them to meta. */
-  void tellMembers(BiConsumer<Integer, Members> listener) {
-    if (life != null) {
+  /** Reports the members of the groups this node leads, as a real node does to {@code meta}. */
+  void reportMembers(BiConsumer<Integer, Members> listener) {
+    if (process != null) {
       var _ =
-          life.runtime()
+          process.runtime()
               .status(false)
               .thenAccept(status -> {
                 for (ReplicaStatus replica : status.getReplicasList()) {
@@ -214,19 +214,19 @@ public final class Host {
     diskFaults.heal();
     setFreeBytes(-1);
     pausedUntilNanos = Math.min(pausedUntilNanos, world.timeline().nowNanos());
-    if (life == null) {
+    if (process == null) {
       start();
     } else {
-      life.agents().forEach(SimulatedAgent::wake);
+      process.agents().forEach(SimulatedAgent::wake);
     }
   }
 
   /** Starts the node. If that fails, tries again later. */
   public void start() {
-    if (life != null) {
+    if (process != null) {
       return;
     }
-    int number = ++lives;
+    int number = ++startCount;
     powerCut = false;
     storageFailed = false;
     exit = null;
@@ -238,7 +238,7 @@ public final class Host {
           NodeRecovery.recover(
               world.settings().nodeOptions(id),
               new NodeEnvironment(
-                  clock, disk, port, new SeededStreams(world.random().roll(id, number) ^ lives)),
+                  clock, disk, port, new SeededStreams(world.random().roll(id, number) ^ startCount)),
               world.settings().replicas(this),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
@@ -267,7 +267,7 @@ public final class Host {
     runtime.applier().onWork(applier::wake);
     runtime.snapshots().onWork(snapshots::wake);
     List<SimulatedAgent> agents = List.of(loop, applier, snapshots);
-    life = new NodeProcess(number, runtime, port, agents);
+    process = new NodeProcess(number, runtime, port, agents);
     world.trace().event(id, "start", number, 0, 0);
     inspect(() -> world.observer().started(this));
     port.start(runtime.receiver());
@@ -286,9 +286,9 @@ public final class Host {
   }
 
   /**
-   * Cuts the power. Chance decides what happens to unsynced data.
+   * Cuts the power. A random part of the unsynced data survives.
    *
-   * @param silently whether peers are not notified of closed connections
+   * @param silently if true, peers are not notified of closed connections
    */
   public void losePower(boolean silently) {
     crashDisk();
@@ -324,7 +324,7 @@ public final class Host {
   public void flipBit(long roll) {
     // Without a later record that proves them durable, damaged records at the end of a log look
     // like a torn write.
-    boolean sealed = life != null && life.runtime().loop().isLogSealed();
+    boolean sealed = process != null && process.runtime().loop().isLogSealed();
     kill();
     inspect(this::writeEverythingBack);
     List<Map.Entry<String, Long>> files =
@@ -346,10 +346,7 @@ public final class Host {
     world.trace().event(id, "bit flipped in " + file.getKey(), at, file.getValue(), 0);
   }
 
-  /**
-   * Syncs all files, as an operating system does long before bits rot. Then the log's last records
-   * are durable too.
-   */
+  /** Syncs all files. On a real machine, background write-back happens long before bit rot. */
   private void writeEverythingBack() {
     try {
       for (String path : disk.files().keySet()) {
@@ -363,7 +360,7 @@ public final class Host {
   }
 
   private void crashDisk() {
-    SplittableRandom random = world.randomStream(id * 1_000L + 7, lives);
+    SplittableRandom random = world.randomStream(id * 1_000L + 7, startCount);
     disk.setTearWholeSectors(random.nextBoolean());
     disk.crash(random);
   }
@@ -374,11 +371,11 @@ public final class Host {
   }
 
   private void end(String how, boolean noticed) {
-    NodeProcess ending = life;
+    NodeProcess ending = process;
     if (ending == null) {
       return;
     }
-    life = null;
+    process = null;
     ending.agents().forEach(SimulatedAgent::end);
     world.trace().event(id, how, ending.number(), 0, 0);
     world.observer().ended(this, how);

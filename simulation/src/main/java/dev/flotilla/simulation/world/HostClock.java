@@ -51,7 +51,7 @@ public final class HostClock implements Clock {
     return WALL_ORIGIN_MILLIS + maxWallOffsetMillis + timeline.nowNanos() / PER_MILLION;
   }
 
-  /** Lets the current pass wait. */
+  /** Adds a simulated disk delay to the current pass. */
   void waitInside(long nanos) {
     waitedNanos += nanos;
   }
@@ -60,7 +60,7 @@ public final class HostClock implements Clock {
     return waitedNanos;
   }
 
-  /** Returns how long the pass has waited. */
+  /** Returns and resets the current pass's total delay. */
   long endOfPass() {
     long waited = waitedNanos;
     waitedNanos = 0;

@@ -6,10 +6,7 @@ import java.io.IOException;
 
 /** The faults of a host's disk. They are disabled while a check reads the disk. */
 public final class HostDisk implements SimulatedDisk.Faults {
-  /**
-   * The power was cut within a pass. An Error, so that the node does not handle it as an exception
-   * of its own.
-   */
+  /** A power loss in the middle of a pass. An Error, so that the node does not catch it. */
   static final class PowerCut extends Error {
     private static final long serialVersionUID = 1L;
 
@@ -19,8 +16,8 @@ public final class HostDisk implements SimulatedDisk.Faults {
   }
 
   /**
-   * Maximum time that a pass or a start waits for its syncs. Each is a single event, so ending the
-   * fault meanwhile could not shorten it.
+   * Caps the sync delay of one pass or start. Each is a single event, so its delay cannot be
+   * shortened when the fault ends.
    */
   private static final long MAX_WAIT_NANOS = 10_000_000_000L;
 
@@ -43,7 +40,7 @@ public final class HostDisk implements SimulatedDisk.Faults {
     return syncNanos > 0;
   }
 
-  /** Cuts the power before the n-th next write, sync, rename or delete; 0 = never. */
+  /** Cuts the power before the Nth write, sync, rename or delete from now; 0 = never. */
   public void cutPowerAfter(int operations) {
     operationsToPowerCut = operations;
   }

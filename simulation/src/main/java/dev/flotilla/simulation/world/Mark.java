@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.world;
 
 /**
- * Conditions that must occur sometimes. A mark that is never hit in many runs shows that the runs
- * do not test what they claim to test.
+ * Coverage marks: conditions that must occur in some runs. A mark that is never hit reveals a gap
+ * in the simulation.
  */
 public enum Mark {
   // Elections
@@ -84,7 +84,7 @@ public enum Mark {
   LEASE_READ_ANSWERED,
   CHANGES_AWAITED,
   CHANGES_FORGOTTEN,
-  // The ordered store
+  // MVCC store
   TRANSACTION_WROTE,
   TRANSACTION_REFUSED,
   STORE_LEASE_RENEWED,
@@ -94,7 +94,7 @@ public enum Mark {
   NEWS_AWAITED,
   WATCH_OUTRUN_BY_COMPACTION;
 
-  /** Whether runs with the ordered store hit it, and no others do. */
+  /** Whether only MVCC runs can hit this mark. */
   public boolean isOfMvcc() {
     return compareTo(TRANSACTION_WROTE) >= 0;
   }

@@ -17,7 +17,7 @@ public final class Marks {
     }
   }
 
-  /** For frequent conditions, of which only the runs are counted. */
+  /** Counts a frequent condition at most once per run. */
   void hitOnce(Mark mark) {
     hits.putIfAbsent(mark, 1L);
   }

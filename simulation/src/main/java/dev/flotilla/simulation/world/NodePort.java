@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 final class NodePort implements Transport {
   private final World world;
   private final Host host;
-  private final int life;
+  private final int generation;
   private @Nullable Receiver receiver;
 
-  NodePort(World world, Host host, int life) {
+  NodePort(World world, Host host, int generation) {
     this.world = world;
     this.host = host;
-    this.life = life;
+    this.generation = generation;
   }
 
   @Override
@@ -28,12 +28,12 @@ final class NodePort implements Transport {
 
   /** Null before the start and after the end of this process. */
   @Nullable Receiver receiver() {
-    return host.isLiving(life) ? receiver : null;
+    return host.isRunning(generation) ? receiver : null;
   }
 
   @Override
   public void send(int toNode, MessageBatch batch) {
-    if (!host.isLiving(life)) {
+    if (!host.isRunning(generation)) {
       return;
     }
     host.inspect(() -> world.observer().sending(host, batch));
@@ -56,12 +56,12 @@ final class NodePort implements Transport {
             onArrival.accept(target);
           }
         };
-    host.afterWaiting(life, () -> world.network().send(host.id(), toNode, kind, delivery));
+    host.afterWaiting(generation, () -> world.network().send(host.id(), toNode, kind, delivery));
   }
 
   @Override
   public boolean sendBulk(int toNode, BulkMessage message) {
-    if (!host.isLiving(life)) {
+    if (!host.isRunning(generation)) {
       return false;
     }
     world.check(() -> world.observer().sendingBulk(host, toNode, message));

@@ -26,10 +26,9 @@ public interface RunObserver {
    * The state when a lease or linearizable read arrived at a node.
    *
    * @param committedIndex the highest index that was known to be committed in the group
-   * @param term of the node's replica
-   * @param round the last heartbeat round that it had sent as leader of that term; 0 before the
-   *     first
-   * @param membershipIndex of its replica
+   * @param term the replica's term
+   * @param round the replica's last heartbeat round as leader of that term; 0 = none
+   * @param membershipIndex the index of the replica's membership
    */
   record ReadArrival(long committedIndex, long term, long round, long membershipIndex) {}
 

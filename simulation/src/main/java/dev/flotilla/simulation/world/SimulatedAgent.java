@@ -19,7 +19,7 @@ final class SimulatedAgent {
   private long busyUntilNanos;
   private long token;
   private long wakes;
-  private boolean over;
+  private boolean stopped;
 
   /**
    * @param fromNanos earliest time of the first pass
@@ -41,21 +41,21 @@ final class SimulatedAgent {
   }
 
   void end() {
-    over = true;
+    stopped = true;
   }
 
   private void schedule(long atNanos) {
     long at = Math.max(atNanos, Math.max(busyUntilNanos, host.pausedUntilNanos()));
-    if (over || at >= scheduledNanos) {
+    if (stopped || at >= scheduledNanos) {
       return;
     }
     scheduledNanos = at;
-    long mine = ++token;
-    host.world().timeline().at(at, () -> run(mine));
+    long scheduledToken = ++token;
+    host.world().timeline().at(at, () -> run(scheduledToken));
   }
 
-  private void run(long mine) {
-    if (over || mine != token) {
+  private void run(long scheduledToken) {
+    if (stopped || scheduledToken != token) {
       return;
     }
     scheduledNanos = Long.MAX_VALUE;

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Directed links between nodes and balancers. Link conditions and cuts decide what happens to each
- * message. The chance for the n-th message of a link depends only on the seed, the link and n.
+ * Directed links between nodes and balancers, with configurable loss, delay and partitions. The
+ * random choices for the Nth message on a link depend only on the seed, the link and N.
  */
 public final class SimulatedNetwork {
   /** Each link has separate streams for Raft, snapshots and clients. */
@@ -51,7 +51,7 @@ public final class SimulatedNetwork {
     cuts.remove(pair(from, to));
   }
 
-  /** Ends all cuts and bad conditions for good, and drops the replays that are still to come. */
+  /** Permanently heals all links and cancels pending replays. */
   public void healForGood() {
     cuts.clear();
     conditions = LinkConditions.CALM;

@@ -21,7 +21,7 @@ public final class Timeline {
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private long nowNanos;
   private long sequence;
-  private long happened;
+  private long executed;
 
   /** Nanoseconds since the run began. */
   public long nowNanos() {
@@ -29,7 +29,7 @@ public final class Timeline {
   }
 
   public long eventCount() {
-    return happened;
+    return executed;
   }
 
   /** Schedules an action. A time in the past means now. */
@@ -44,7 +44,10 @@ public final class Timeline {
     at(delayNanos > Long.MAX_VALUE - nowNanos ? Long.MAX_VALUE : nowNanos + delayNanos, action);
   }
 
-  /** Runs the next event if it is due by {@code untilNanos}; otherwise advances time to there. */
+  /**
+   * Runs the next event if it is due by {@code untilNanos}. Otherwise advances the clock to that
+   * time and returns false.
+   */
   public boolean step(long untilNanos) {
     Event next = events.peek();
     if (next == null || next.atNanos() > untilNanos) {
@@ -53,7 +56,7 @@ public final class Timeline {
     }
     events.remove();
     nowNanos = next.atNanos();
-    happened++;
+    executed++;
     next.action().run();
     return true;
   }

@@ -77,10 +77,7 @@ public final class World {
     }
   }
 
-  /**
-   * Reports a check's violation and does not throw it, because the code under test would treat it
-   * as an error of its own.
-   */
+  /** Runs a check and records any violation instead of throwing it into the code under test. */
   public void check(Runnable check) {
     try {
       check.run();
@@ -150,8 +147,8 @@ public final class World {
   void connected(Host started) {
     for (Host other : hosts.values()) {
       if (other != started) {
-        tell(started, other, Transport.Receiver::onPeerConnected);
-        tell(other, started, Transport.Receiver::onPeerConnected);
+        notifyPeer(started, other, Transport.Receiver::onPeerConnected);
+        notifyPeer(other, started, Transport.Receiver::onPeerConnected);
       }
     }
   }
@@ -160,7 +157,7 @@ public final class World {
   void disconnected(Host ended) {
     for (Host other : hosts.values()) {
       if (other != ended) {
-        tell(ended, other, Transport.Receiver::onPeerDisconnected);
+        notifyPeer(ended, other, Transport.Receiver::onPeerDisconnected);
       }
     }
     for (Balancer balancer : balancers) {
@@ -170,16 +167,16 @@ public final class World {
 
   /** Breaks the connection between two nodes and notifies both. */
   public void breakConnection(int one, int other) {
-    tell(host(one), host(other), Transport.Receiver::onPeerDisconnected);
-    tell(host(other), host(one), Transport.Receiver::onPeerDisconnected);
+    notifyPeer(host(one), host(other), Transport.Receiver::onPeerDisconnected);
+    notifyPeer(host(other), host(one), Transport.Receiver::onPeerDisconnected);
   }
 
-  private void tell(Host about, Host whom, ObjIntConsumer<Transport.Receiver> notice) {
+  private void notifyPeer(Host about, Host recipient, ObjIntConsumer<Transport.Receiver> notice) {
     timeline.after(
         NOTICE_NANOS,
         () -> {
-          Transport.Receiver receiver = whom.receiver();
-          if (receiver != null && !network.isCut(about.id(), whom.id())) {
+          Transport.Receiver receiver = recipient.receiver();
+          if (receiver != null && !network.isCut(about.id(), recipient.id())) {
             notice.accept(receiver, about.id());
           }
         });

@@ -11,10 +11,10 @@ public interface WorldSettings {
   /** The groups that a node hosts. Their state machines pass through {@link Host#watch}. */
   List<ReplicaSpec> replicas(Host host);
 
-  /** The time until a process that ended by itself is started again. */
+  /** The delay before a process that exited is restarted. */
   long restartNanos();
 
-  /** The drift of a machine's monotonic clock, in millionths. */
+  /** The drift of a machine's monotonic clock, in parts per million. */
   long driftPerMillion(int node);
 
   /** Maximum time that a thread with work waits for a processor. */

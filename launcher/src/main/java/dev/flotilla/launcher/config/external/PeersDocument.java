@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The format {@code {"peers":[{"id":0,"address":"127.0.0.1:8080"}, …]}}: one group, with ids from 0
- * or 1. An address is where a node takes the line protocol, which is its HTTP port.
+ * or 1. Each address is a node's HTTP port, which also serves the line protocol.
  */
 public record PeersDocument(
     List<Peer> peers,
@@ -34,10 +34,13 @@ public record PeersDocument(
   public record Peer(
       @Setting(min = "0", max = "65534") int id, HostPort address, @Nullable HostPort grpc) {
 
-    /** As far below the other port as in {@code flotilla up}, or above when there is no room. */
+    /**
+     * Defaults to the HTTP port minus the offset that {@code flotilla up} uses. Adds the offset
+     * instead if the result would be below 1024.
+     */
     HostPort grpcAddress() {
-      int apart = LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
-      int port = address.port() < 1_024 + apart ? address.port() + apart : address.port() - apart;
+      int offset = LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
+      int port = address.port() < 1_024 + offset ? address.port() + offset : address.port() - offset;
       return grpc == null ? new HostPort(address.host(), port) : grpc;
     }
   }

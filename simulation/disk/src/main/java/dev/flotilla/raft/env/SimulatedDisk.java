@@ -66,7 +66,7 @@ public final class SimulatedDisk implements Disk {
   private long quotaBytes = Long.MAX_VALUE;
   private long usedBytes;
   private boolean tearWholeSectors;
-  private long life;
+  private long generation;
 
   /** Replaces the faults; {@link Faults#NONE} ends them. */
   public synchronized void setFaults(Faults faults) {
@@ -88,7 +88,7 @@ public final class SimulatedDisk implements Disk {
 
   /** Ends the process. Everything it wrote stays visible, durable or not. */
   public synchronized void kill() {
-    life++;
+    generation++;
   }
 
   /**
@@ -96,14 +96,14 @@ public final class SimulatedDisk implements Disk {
    * unsynced change of a name survives or is lost.
    */
   public synchronized void crash(RandomGenerator random) {
-    life++;
+    generation++;
     root.crash(random, tearWholeSectors);
     usedBytes = root.linkAll();
   }
 
   /** Cuts the power and loses everything unsynced. */
   public synchronized void crashLosingAllUnsynced() {
-    life++;
+    generation++;
     root.dropUnsynced();
     usedBytes = root.linkAll();
   }
@@ -116,7 +116,7 @@ public final class SimulatedDisk implements Disk {
     return image;
   }
 
-  /** Simulates bit rot: inverts a bit of a file, in the cache and on the platter. */
+  /** Simulates bit rot: flips a bit of a file, both in the cache and on disk. */
   public synchronized void flipBit(String path, long position, int bit) throws IOException {
     file(path).flipBit(Math.toIntExact(position), bit);
   }
@@ -328,7 +328,7 @@ public final class SimulatedDisk implements Disk {
     private final String path;
     private final SimulatedInode file;
     private final OpenMode mode;
-    private final long openedIn = life;
+    private final long openedGeneration = generation;
     private boolean closed;
 
     Handle(String path, SimulatedInode file, OpenMode mode) {
@@ -354,7 +354,7 @@ public final class SimulatedDisk implements Disk {
         long growth = Math.max(0, position + from.remaining() - sizeBefore);
         int fitting = (int) Math.max(0, from.remaining() - Math.max(0, growth - usableBytes()));
         file.write(Math.toIntExact(position), from, fitting);
-        grown(sizeBefore);
+        updateUsedBytes(sizeBefore);
         if (from.hasRemaining()) {
           throw new IOException(path + ": no space left on device");
         }
@@ -391,7 +391,7 @@ public final class SimulatedDisk implements Disk {
         beginWriting(Operation.TRUNCATE);
         int sizeBefore = file.size();
         file.truncate(Math.toIntExact(Math.min(size, Integer.MAX_VALUE)));
-        grown(sizeBefore);
+        updateUsedBytes(sizeBefore);
       }
     }
 
@@ -402,7 +402,7 @@ public final class SimulatedDisk implements Disk {
       }
     }
 
-    private void grown(int sizeBefore) {
+    private void updateUsedBytes(int sizeBefore) {
       usedBytes += file.linked() ? file.size() - sizeBefore : 0;
     }
 
@@ -418,7 +418,7 @@ public final class SimulatedDisk implements Disk {
       if (closed) {
         throw new ClosedChannelException();
       }
-      if (openedIn != life) {
+      if (openedGeneration != generation) {
         throw new IOException(path + " was opened in an earlier life of the machine");
       }
     }

@@ -13,22 +13,22 @@ import java.util.random.RandomGenerator;
  * yet.
  */
 final class SimulatedFolder implements SimulatedNode {
-  private final TreeMap<String, SimulatedNode> seen = new TreeMap<>();
+  private final TreeMap<String, SimulatedNode> current = new TreeMap<>();
   private final TreeMap<String, SimulatedNode> durable = new TreeMap<>();
 
   /** Each change is atomic. It sets names, or removes those with an empty value. */
   private final List<SortedMap<String, Optional<SimulatedNode>>> pending = new ArrayList<>();
 
   Optional<SimulatedNode> get(String name) {
-    return Optional.ofNullable(seen.get(name));
+    return Optional.ofNullable(current.get(name));
   }
 
   List<String> names() {
-    return List.copyOf(seen.keySet());
+    return List.copyOf(current.keySet());
   }
 
   boolean isEmpty() {
-    return seen.isEmpty();
+    return current.isEmpty();
   }
 
   void set(String name, SimulatedNode node) {
@@ -59,36 +59,36 @@ final class SimulatedFolder implements SimulatedNode {
         apply(change, durable);
       }
     }
-    settle();
-    seen.values().forEach(node -> node.crash(random, wholeSectors));
+    resetToDurable();
+    current.values().forEach(node -> node.crash(random, wholeSectors));
   }
 
   @Override
   public void dropUnsynced() {
-    settle();
-    seen.values().forEach(SimulatedNode::dropUnsynced);
+    resetToDurable();
+    current.values().forEach(SimulatedNode::dropUnsynced);
   }
 
   @Override
   public SimulatedFolder copyDurable() {
     SimulatedFolder copy = new SimulatedFolder();
     durable.forEach((name, node) -> copy.durable.put(name, node.copyDurable()));
-    copy.settle();
+    copy.resetToDurable();
     return copy;
   }
 
   @Override
   public long linkAll() {
-    return seen.values().stream().mapToLong(SimulatedNode::linkAll).sum();
+    return current.values().stream().mapToLong(SimulatedNode::linkAll).sum();
   }
 
   @Override
   public void evict() {
-    seen.values().forEach(SimulatedNode::evict);
+    current.values().forEach(SimulatedNode::evict);
   }
 
   void collectFiles(String prefix, SortedMap<String, Long> files) {
-    seen.forEach((name, node) -> {
+    current.forEach((name, node) -> {
       switch (node) {
         case SimulatedFolder folder -> folder.collectFiles(prefix + name + "/", files);
         case SimulatedInode file -> files.put(prefix + name, (long) file.size());
@@ -96,14 +96,14 @@ final class SimulatedFolder implements SimulatedNode {
     });
   }
 
-  private void settle() {
+  private void resetToDurable() {
     pending.clear();
-    seen.clear();
-    seen.putAll(durable);
+    current.clear();
+    current.putAll(durable);
   }
 
   private void change(SortedMap<String, Optional<SimulatedNode>> change) {
-    apply(change, seen);
+    apply(change, current);
     pending.add(change);
   }
 

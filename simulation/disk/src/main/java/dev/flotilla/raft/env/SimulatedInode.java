@@ -8,12 +8,10 @@ import java.util.function.LongFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * A simulated file: the page cache that readers see, the durable bytes on the platter, and which
- * cached bytes are dirty.
+ * A simulated file: the page cache that readers see, the durable bytes, and the dirty set.
  *
- * <p>Cache and platter are tables of sectors. A sector of the platter is never changed, only
- * replaced, so that a sync, a copy and an eviction move references, not bytes. A sector of the
- * cache that is shared is copied before its first change.
+ * <p>Cached and durable bytes are arrays of sectors, shared copy-on-write. Durable sectors are
+ * immutable, so a sync, copy or eviction only moves references.
  */
 final class SimulatedInode implements SimulatedNode {
   static final int SECTOR_BYTES = 512;
@@ -26,9 +24,9 @@ final class SimulatedInode implements SimulatedNode {
     void land(SimulatedWriteBack.Misdirected where, byte[] bytes);
   }
 
-  private byte[][] seen = new byte[0][];
+  private byte[][] cache = new byte[0][];
   private int size;
-  private byte[][] platter = new byte[0][];
+  private byte[][] durable = new byte[0][];
   private int durableSize;
 
   /** The bytes that a sync would write. */
@@ -37,7 +35,7 @@ final class SimulatedInode implements SimulatedNode {
   /** Sectors of the cache that are not shared. */
   private final BitSet owned = new BitSet();
 
-  /** Sectors whose clean bytes differ between cache and platter. */
+  /** Sectors whose clean cached bytes differ from the durable ones. */
   private final BitSet diverged = new BitSet();
 
   private final BitSet unreadable = new BitSet();
@@ -77,7 +75,7 @@ final class SimulatedInode implements SimulatedNode {
     }
     for (int from = at; from < end; ) {
       int to = Math.min(end, sectorEnd(from));
-      into.put(sector(seen, from / SECTOR_BYTES), from % SECTOR_BYTES, to - from);
+      into.put(sector(cache, from / SECTOR_BYTES), from % SECTOR_BYTES, to - from);
       from = to;
     }
     return end - at;
@@ -115,25 +113,25 @@ final class SimulatedInode implements SimulatedNode {
     size = newSize;
   }
 
-  /** Writes the dirty bytes back, each sector according to the fate of its position. */
-  void sync(LongFunction<SimulatedWriteBack> fate, Stray stray) {
-    writeBack(fate, stray);
+  /** Writes the dirty sectors back. {@code outcome} gives the result for each position. */
+  void sync(LongFunction<SimulatedWriteBack> outcome, Stray stray) {
+    writeBack(outcome, stray);
     durableSize = size;
   }
 
   /**
-   * Also what a failed sync does. All bytes count as clean afterwards. Those whose sector did not
-   * land are lost unless written again.
+   * Writes back for a successful or failed sync. All bytes are clean afterwards, so a sector that
+   * was not persisted is lost unless written again.
    */
-  void writeBack(LongFunction<SimulatedWriteBack> fate, Stray stray) {
+  void writeBack(LongFunction<SimulatedWriteBack> outcome, Stray stray) {
     for (int at = dirty.nextSetBit(0); at >= 0; ) {
       int sector = at / SECTOR_BYTES;
-      switch (fate.apply((long) sector * SECTOR_BYTES)) {
+      switch (outcome.apply((long) sector * SECTOR_BYTES)) {
         case SimulatedWriteBack.Lands() -> land(sector);
         case SimulatedWriteBack.Lost() -> diverged.set(sector);
         case SimulatedWriteBack.Misdirected where -> {
           diverged.set(sector);
-          stray.land(where, sector(seen, sector).clone());
+          stray.land(where, sector(cache, sector).clone());
         }
       }
       at = dirty.nextSetBit((sector + 1) * SECTOR_BYTES);
@@ -143,25 +141,22 @@ final class SimulatedInode implements SimulatedNode {
 
   private void land(int sector) {
     if (diverged.get(sector)) {
-      setPlatter(sector, withDirty(sector));
+      setDurable(sector, withDirty(sector));
     } else {
-      setPlatter(sector, sector(seen, sector));
+      setDurable(sector, sector(cache, sector));
       owned.clear(sector);
     }
   }
 
-  /**
-   * Overwrites this file's platter with a sector of another file. Bytes beyond the file's durable
-   * end have no effect.
-   */
+  /** Applies a misdirected write to the durable bytes. Ignores bytes beyond the durable size. */
   void landStray(long position, byte[] bytes) {
     for (int i = 0; i < bytes.length && position + i < durableSize; ) {
       int at = Math.toIntExact(position + i);
       int count = Math.min(bytes.length - i, Math.min(sectorEnd(at), durableSize) - at);
       int sector = at / SECTOR_BYTES;
-      byte[] hit = sector(platter, sector).clone();
+      byte[] hit = sector(durable, sector).clone();
       System.arraycopy(bytes, i, hit, at % SECTOR_BYTES, count);
-      setPlatter(sector, hit);
+      setDurable(sector, hit);
       diverged.set(sector);
       i += count;
     }
@@ -175,7 +170,7 @@ final class SimulatedInode implements SimulatedNode {
       byte[] fresh = withDirty(sector);
       int start = sector * SECTOR_BYTES;
       Arrays.fill(fresh, Math.clamp((long) size - start, 0, SECTOR_BYTES), SECTOR_BYTES, (byte) 0);
-      setSeen(sector, fresh);
+      setCache(sector, fresh);
       owned.set(sector);
     }
     diverged.clear();
@@ -188,9 +183,9 @@ final class SimulatedInode implements SimulatedNode {
     int sector = position / SECTOR_BYTES;
     ownedSector(sector)[position % SECTOR_BYTES] ^= (byte) (1 << bit);
     if (position < durableSize) {
-      byte[] flipped = sector(platter, sector).clone();
+      byte[] flipped = sector(durable, sector).clone();
       flipped[position % SECTOR_BYTES] ^= (byte) (1 << bit);
-      setPlatter(sector, flipped);
+      setDurable(sector, flipped);
     }
   }
 
@@ -200,11 +195,11 @@ final class SimulatedInode implements SimulatedNode {
   }
 
   byte[] content() {
-    return bytes(seen, size);
+    return bytes(cache, size);
   }
 
   byte[] durableContent() {
-    return bytes(platter, durableSize);
+    return bytes(durable, durableSize);
   }
 
   private static byte[] bytes(byte[][] sectors, int size) {
@@ -234,18 +229,18 @@ final class SimulatedInode implements SimulatedNode {
     for (int at = dirty.nextSetBit(0); at >= 0; ) {
       int sector = at / SECTOR_BYTES;
       if (random.nextDouble() < chanceOfNew) {
-        setPlatter(sector, withDirty(sector));
+        setDurable(sector, withDirty(sector));
       } else if (random.nextDouble() >= chanceOfOld) {
-        setPlatter(sector, torn(sector, random.nextBoolean(), random, wholeSectors));
+        setDurable(sector, torn(sector, random.nextBoolean(), random, wholeSectors));
       }
       at = dirty.nextSetBit((sector + 1) * SECTOR_BYTES);
     }
-    settle(crashSize);
+    resetToDurable(crashSize);
   }
 
   private byte[] withDirty(int sector) {
-    byte[] image = sector(platter, sector).clone();
-    byte[] cached = sector(seen, sector);
+    byte[] image = sector(durable, sector).clone();
+    byte[] cached = sector(cache, sector);
     for (int i = 0; i < SECTOR_BYTES; i++) {
       if (dirty.get(sector * SECTOR_BYTES + i)) {
         image[i] = cached[i];
@@ -255,7 +250,7 @@ final class SimulatedInode implements SimulatedNode {
   }
 
   private byte[] torn(int sector, boolean garbage, RandomGenerator random, boolean wholeSectors) {
-    byte[] image = sector(platter, sector).clone();
+    byte[] image = sector(durable, sector).clone();
     for (int i = 0; i < SECTOR_BYTES; i++) {
       if (wholeSectors || dirty.get(sector * SECTOR_BYTES + i)) {
         image[i] = garbage ? (byte) random.nextInt() : 0;
@@ -276,19 +271,19 @@ final class SimulatedInode implements SimulatedNode {
 
   @Override
   public void dropUnsynced() {
-    settle(durableSize);
+    resetToDurable(durableSize);
   }
 
-  /** Resets the cache to the content of the platter, with the given size. */
-  private void settle(int newSize) {
+  /** Resets the cache to the durable content, with the given size. */
+  private void resetToDurable(int newSize) {
     int sectors = (newSize + SECTOR_BYTES - 1) / SECTOR_BYTES;
-    platter = Arrays.copyOf(platter, sectors);
-    if (newSize % SECTOR_BYTES != 0 && platter[sectors - 1] != null) {
-      byte[] last = platter[sectors - 1].clone();
+    durable = Arrays.copyOf(durable, sectors);
+    if (newSize % SECTOR_BYTES != 0 && durable[sectors - 1] != null) {
+      byte[] last = durable[sectors - 1].clone();
       Arrays.fill(last, newSize % SECTOR_BYTES, SECTOR_BYTES, (byte) 0);
-      platter[sectors - 1] = last;
+      durable[sectors - 1] = last;
     }
-    seen = platter.clone();
+    cache = durable.clone();
     durableSize = newSize;
     size = newSize;
     dirty.clear();
@@ -299,31 +294,31 @@ final class SimulatedInode implements SimulatedNode {
   @Override
   public SimulatedInode copyDurable() {
     SimulatedInode copy = new SimulatedInode();
-    copy.platter = platter;
-    copy.settle(durableSize);
+    copy.durable = durable;
+    copy.resetToDurable(durableSize);
     copy.unreadable.or(unreadable);
     return copy;
   }
 
   private byte[] ownedSector(int sector) {
     if (!owned.get(sector)) {
-      setSeen(sector, sector(seen, sector).clone());
+      setCache(sector, sector(cache, sector).clone());
       owned.set(sector);
     }
-    return sector(seen, sector);
+    return sector(cache, sector);
   }
 
-  private void setSeen(int sector, byte[] bytes) {
-    seen = withRoom(seen, sector);
-    seen[sector] = bytes;
+  private void setCache(int sector, byte[] bytes) {
+    cache = withCapacity(cache, sector);
+    cache[sector] = bytes;
   }
 
-  private void setPlatter(int sector, byte[] bytes) {
-    platter = withRoom(platter, sector);
-    platter[sector] = bytes;
+  private void setDurable(int sector, byte[] bytes) {
+    durable = withCapacity(durable, sector);
+    durable[sector] = bytes;
   }
 
-  private static byte[][] withRoom(byte[][] sectors, int sector) {
+  private static byte[][] withCapacity(byte[][] sectors, int sector) {
     return sector < sectors.length
         ? sectors
         : Arrays.copyOf(sectors, Math.max(sector + 1, sectors.length * 2));

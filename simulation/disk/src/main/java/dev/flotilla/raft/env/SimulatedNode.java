@@ -4,7 +4,7 @@ import java.util.random.RandomGenerator;
 
 /** A file or folder of a simulated disk. */
 sealed interface SimulatedNode permits SimulatedFolder, SimulatedInode {
-  /** Cuts the power. Chance decides which unsynced changes survive. */
+  /** Cuts the power. A random subset of the unsynced changes survives. */
   void crash(RandomGenerator random, boolean wholeSectors);
 
   void dropUnsynced();
@@ -14,6 +14,6 @@ sealed interface SimulatedNode permits SimulatedFolder, SimulatedInode {
   /** Marks all files as linked. Returns their total size. */
   long linkAll();
 
-  /** Evicts clean bytes from the cache: they are read from the platter again. */
+  /** Evicts clean bytes from the cache, so that reads return the durable bytes. */
   void evict();
 }

@@ -5,15 +5,15 @@ public sealed interface SimulatedWriteBack {
   SimulatedWriteBack LANDS = new Lands();
   SimulatedWriteBack LOST = new Lost();
 
-  /** The sector is written to its place. */
+  /** The sector is written correctly. */
   record Lands() implements SimulatedWriteBack {}
 
-  /** The disk reports success, but the old bytes stay on the platter. */
+  /** The disk reports success but keeps the old bytes. */
   record Lost() implements SimulatedWriteBack {}
 
   /**
-   * The old bytes stay, and the new ones overwrite a file at another position. If that file does
-   * not exist or ends before, they have no effect.
+   * The sector keeps its old bytes, and the new bytes go to the given file and position. They are
+   * dropped if that position does not exist.
    */
   record Misdirected(String path, long position) implements SimulatedWriteBack {}
 }

@@ -295,7 +295,7 @@ public final class MvccModel {
         range, revision <= 0 || revision > revision() ? current : revisions.get((int) revision));
   }
 
-  /** The answer at a revision, also at one that was compacted since. */
+  /** The result of a range query at a revision, even a compacted one. */
   public RangeResponse rangeAt(RangeRequest range, long revision) {
     return range(range, revisions.get((int) revision)).toBuilder().clearHeader().build();
   }

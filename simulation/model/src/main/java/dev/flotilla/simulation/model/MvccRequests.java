@@ -15,7 +15,7 @@ import dev.flotilla.proto.mvcc.v1.Tick;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import java.util.List;
 
-/** Commands as clients write them. */
+/** Factory methods for MVCC commands. */
 public final class MvccRequests {
   public static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 

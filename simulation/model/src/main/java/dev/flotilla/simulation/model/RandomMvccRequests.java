@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Draws valid commands and ranges over a few keys, some of which contain zero bytes. */
+/** Generates random valid commands and ranges over a few keys, some with zero bytes. */
 public final class RandomMvccRequests {
   private static final long[] LEASES = {-2, -1, 1, 2, 3, 4};
 
@@ -35,7 +35,7 @@ public final class RandomMvccRequests {
   }
 
   /**
-   * @param written keys that the transaction writes elsewhere; each is written once
+   * @param written the keys used so far; a transaction may write each key only once
    */
   private TxnRequest.Builder txn(long revision, int depth, List<ByteString> written) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();

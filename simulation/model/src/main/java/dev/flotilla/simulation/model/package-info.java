@@ -1,6 +1,6 @@
 /**
- * The contract of the ordered store as a program: a model that answers every command and query, and
- * random commands. The simulator and the store's own tests compare with it.
+ * A reference model of the MVCC store, and a generator of random commands. The simulator and the
+ * store's tests compare the real store with the model.
  */
 @NullMarked
 package dev.flotilla.simulation.model;
