@@ -41,7 +41,7 @@ public final class Main {
           CommandTree.execute(
               Terminal.system(System.getenv()), utf8(arguments, Files.readAllBytes(COMMAND_LINE)));
     } catch (CharacterCodingException e) {
-      System.err.println("error: An argument is no UTF-8 text.");
+      System.err.println("error: An argument is not UTF-8 text.");
       code = ExitCode.USAGE;
     } catch (IOException e) {
       code = CommandTree.execute(Terminal.system(System.getenv()), arguments);

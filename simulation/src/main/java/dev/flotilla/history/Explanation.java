@@ -131,7 +131,7 @@ final class Explanation {
       }
     }
     long openCount = reduced.stream().filter(Operation::isOpen).count();
-    text.append("whatever became of ")
+    text.append("regardless of ")
         .append(openCount)
         .append(openCount == 1 ? " other command" : " other commands")
         .append(" that may or may not have taken effect by then; ")

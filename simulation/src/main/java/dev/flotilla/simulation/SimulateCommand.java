@@ -22,13 +22,12 @@ import picocli.CommandLine.Spec;
 /** {@code simulate}: executes many runs on all processors and prints progress. */
 @Command(
     name = "simulate",
-    header = "Proves the code: whole clusters on simulated time, disks and network.",
+    header = "Tests whole clusters on simulated time, disks and network.",
     description = {
       "",
-      "Runs real nodes, balancers and clients in one thread each run, hurts them in every way"
-          + " the profile allows, and checks every step and every answer. A run is named by its"
-          + " seed: the same seed gives the same run. The first failure ends the command with 1,"
-          + " a smaller run that fails in the same way, and the line that replays it."
+      "Runs real nodes, balancers and clients in one thread per run, injects the profile's",
+      "faults, and checks every step and response. The same seed gives the same run. On the",
+      "first failure, prints a minimised run and a replay command, and exits with 1."
     },
     sortOptions = false)
 public final class SimulateCommand implements Callable<Integer> {
@@ -59,13 +58,13 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--minutes",
       paramLabel = "MINUTES",
       defaultValue = "0",
-      description = "Run for so many minutes, whatever --seeds says.")
+      description = "Run for this many minutes, ignoring --seeds.")
   private int minutes;
 
   @Option(
       names = "--profile",
       defaultValue = "SWARM",
-      description = "What may go wrong: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+      description = "Fault profile: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   private Profile profile = Profile.SWARM;
 
   @Option(
@@ -77,7 +76,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
   @Option(
       names = "--as-it-is",
-      description = "Report a failing run as it is, without looking for a smaller one.")
+      description = "Report a failing run without minimising it.")
   private boolean noShrink;
 
   @Option(names = "--hash", description = "Print each run's trace hash.")

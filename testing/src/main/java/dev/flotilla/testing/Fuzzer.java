@@ -99,7 +99,7 @@ public final class Fuzzer {
       Thread thread = Thread.ofPlatform().daemon().name("fuzz").start(() -> tryAll(parser, log));
       while (!thread.join(Duration.ofMillis(200))) {
         if (System.nanoTime() - inputStartNanos > MAX_NANOS) {
-          AssertionError stuck = new AssertionError("it does not end");
+          AssertionError stuck = new AssertionError("the parser hangs");
           stuck.setStackTrace(thread.getStackTrace());
           throw failed(stuck);
         }

@@ -23,14 +23,14 @@ import tools.jackson.databind.JsonNode;
     name = "access",
     description = {
       "Shows and changes who may read and write which keys.",
-      "Changes hold at all balancers within moments.",
+      "Changes reach all balancers within moments.",
       "",
-      "A role opens keys by their first characters; a user has roles and a token. Until access is",
-      "enabled, everybody may do everything."
+      "A role grants access to key prefixes; a user has roles and a token. Until access control",
+      "is enabled, all requests are allowed."
     },
     commandListHeading = "%nTo change them:%n",
     footer = {
-      "  flotilla access enable                           prints the token of root; from now on one is needed",
+      "  flotilla access enable                           requires tokens from now on; prints root's token",
       "  export FLOTILLA_TOKEN=...",
       "  flotilla access grant shop --read shop/ --write shop/orders/",
       "  flotilla access add-user ann --role shop         prints her token",
@@ -88,14 +88,14 @@ public final class AccessCommand implements Callable<Integer> {
   @Command(
       name = "enable",
       description = {
-        "From now on everybody needs a token. Prints one for the user root, who may do everything.",
-        "Run it again with a valid token when that one is lost."
+        "Requires a token for all requests, and prints one for the superuser root.",
+        "If root's token is lost, run it again with another valid token."
       })
   int enable(@Mixin ClientOptions options) {
     return change(options, "Access is enabled.", Json.object("action", "enable"));
   }
 
-  @Command(name = "disable", description = "Everybody may do everything again.")
+  @Command(name = "disable", description = "Turns access control off.")
   int disable(@Mixin ClientOptions options) {
     return change(options, "Access is disabled.", Json.object("action", "disable"));
   }
@@ -110,7 +110,7 @@ public final class AccessCommand implements Callable<Integer> {
               names = "--max-rate",
               paramLabel = "N",
               defaultValue = "0",
-              description = "Operations a second that the user may execute. Default: no limit.")
+              description = "Rate limit in operations per second. Default: no limit.")
           int rate) {
     Map<String, @Nullable Object> fields =
         Json.object("action", "add-user", "user", user, "role", role);
@@ -120,7 +120,7 @@ public final class AccessCommand implements Callable<Integer> {
 
   @Command(
       name = "add-token",
-      description = "Prints another token for a user. The one before works on; older ones end.")
+      description = "Issues a new token. The previous one stays valid; older ones are revoked.")
   int addToken(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user) {
@@ -128,7 +128,7 @@ public final class AccessCommand implements Callable<Integer> {
         options, user + " has another token.", Json.object("action", "add-token", "user", user));
   }
 
-  @Command(name = "end-old-tokens", description = "Ends all tokens of a user but the newest.")
+  @Command(name = "end-old-tokens", description = "Revokes all but a user's newest token.")
   int endOldTokens(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user) {
@@ -170,24 +170,24 @@ public final class AccessCommand implements Callable<Integer> {
         Json.object("action", "revoke-role", "user", user, "role", role));
   }
 
-  @Command(name = "grant", description = "Opens keys or a level to a role. Adds a role if needed.")
+  @Command(name = "grant", description = "Grants rights to a role, creating the role if needed.")
   int grant(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "ROLE", description = "The role's name.") String role,
       @Option(
               names = "--read",
               paramLabel = "PREFIX",
-              description = "Opens all keys that begin like this for reading; \"\" = all keys.")
+              description = "Allows reading keys with this prefix; \"\" = all keys.")
           @Nullable String read,
       @Option(
               names = "--write",
               paramLabel = "PREFIX",
-              description = "The same for writing. Conditional writes need both.")
+              description = "Allows writing keys with this prefix. Conditional writes need both.")
           @Nullable String write,
       @Option(
               names = "--level",
               paramLabel = "LEVEL",
-              description = "observe: status and metrics. operate: leaderships too. admin: all.")
+              description = "observe: status and metrics. operate: also leadership transfers. admin: everything.")
           @Nullable String level) {
     Map<String, @Nullable Object> fields =
         Json.object("action", "grant", "role", role, "read", read, "write", write, "level", level);
@@ -202,7 +202,7 @@ public final class AccessCommand implements Callable<Integer> {
         options, "Removed " + role + ".", Json.object("action", "remove-role", "role", role));
   }
 
-  @Command(name = "test", description = "Tells what a user may do with a key.")
+  @Command(name = "test", description = "Shows what a user may do with a key.")
   int test(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user,

@@ -56,7 +56,7 @@ public interface ClusterCommands {
       @Option(
               names = "--hash",
               description =
-                  "Adds each replica's state hash, for which it reads its whole state. Hashes compare only where APPLIED is equal.")
+                  "Adds each replica's state hash, which reads the whole state. Hashes are comparable only where APPLIED is equal.")
           boolean hash) {
     Duration timeout = Duration.ofSeconds(hash ? 35 : 3);
     Optional<URI> balancer = options.cluster().balancer();
@@ -119,8 +119,9 @@ public interface ClusterCommands {
   @Command(
       name = "health",
       description = {
-        "Commits an entry that changes nothing in every group and prints the time taken.",
-        "It goes through the balancer: that is what a write takes now. Exit code 5 when a group took none."
+        "Commits a no-op entry in every group and prints the latency.",
+        "The request goes through the balancer, like a normal write. Exit code 5 if a group fails",
+        "to commit."
       },
       footer = {
         "  flotilla health",
@@ -160,12 +161,10 @@ public interface ClusterCommands {
       name = "verify",
       description = {
         "Compares the replicas of every group by the hash of their whole state.",
-        "Two that have applied the same entries must have the same hash; one that differs is wrong, and",
-        "exit code 1 says so.",
+        "Replicas with the same applied index must have the same hash. Exit code 1 if they differ.",
         "",
-        "Replicas are compared at an index that both were seen at, so it looks again until each was",
-        "compared with another one, for --timeout at most. Under many writes that may not happen;",
-        "it is said which could not be compared, with exit code 5."
+        "Polls until each replica was seen at the same index as another one, or until --timeout.",
+        "Under heavy writes this may fail: exit code 5, with a list of the unchecked replicas."
       },
       footer = {
         "  flotilla verify",
@@ -179,7 +178,7 @@ public interface ClusterCommands {
               paramLabel = "TIME",
               defaultValue = "20s",
               converter = DurationConverter.class,
-              description = "How long to look, as in 20s. Default: 20s.")
+              description = "How long to poll, as in 20s. Default: 20s.")
           Duration timeout)
       throws InterruptedException {
     StateComparison comparison = new StateComparison();
@@ -204,7 +203,7 @@ public interface ClusterCommands {
             ? terminal().red("Replicas differ. Stop writing, keep every disk, see docs/runbook.md.")
             : unknown
                 ? terminal().yellow("No difference was seen, but not every replica was compared.")
-                : terminal().green("All replicas hold the same.");
+                : terminal().green("All replicas have the same state.");
     options.print(terminal(), Map.of("groups", verdicts), table.text(terminal()), "", conclusion);
     return differ ? ExitCode.FAILED : unknown ? ExitCode.NO_QUORUM : ExitCode.DONE;
   }
@@ -222,13 +221,13 @@ public interface ClusterCommands {
       name = "watch-cluster",
       description = {
         "Shows every replica and what changes, until Ctrl-C.",
-        "On a terminal the table stays in its place; elsewhere only the changes are printed, a line each."
+        "On a terminal, the table updates in place. Otherwise prints one line per change."
       },
       footer = {
         "  flotilla watch-cluster",
         "  flotilla watch-cluster --every 250ms",
         "  flotilla watch-cluster --count 10 > changes.txt",
-        "  flotilla watch-cluster -o json          a document for each look"
+        "  flotilla watch-cluster -o json          one document per poll"
       })
   default int watch(
       @Mixin ClusterOptions options,
@@ -237,13 +236,13 @@ public interface ClusterCommands {
               paramLabel = "TIME",
               defaultValue = "1s",
               converter = DurationConverter.class,
-              description = "How often to look, as in 500ms. Default: 1s.")
+              description = "Polling interval, as in 500ms. Default: 1s.")
           Duration every,
       @Option(
               names = "--count",
               paramLabel = "N",
               defaultValue = "0",
-              description = "Ends after so many looks. Default: goes on until Ctrl-C.")
+              description = "Exits after N polls. Default: runs until Ctrl-C.")
           long count)
       throws InterruptedException {
     if (every.toMillis() < 50) {

@@ -40,11 +40,11 @@ import picocli.CommandLine.Option;
     description = {
       "Initialises a new cluster. Run it once.",
       "",
-      "Start all its nodes first; they wait for this command. Then they elect leaders and serve. A second",
-      "call changes nothing. When nodes lose their disks later, they get their data from the others; this",
-      "command is not for them. flotilla up needs no init.",
+      "Start all nodes first; they wait for this command before electing leaders. Running it",
+      "again changes nothing. Do not use it after a disk loss: such a node recovers from the",
+      "other members. flotilla up needs no init.",
       "",
-      "Exit code 5 when a node or a leader is missing, 78 when one belongs to another cluster."
+      "Exit code 5 if a node or leader is missing, 78 if a node belongs to another cluster."
     },
     footer = {
       "  flotilla init --cluster cluster.yaml",
@@ -81,9 +81,9 @@ public final class InitCommand implements Callable<Integer> {
         Optional<String> elsewhere = groupThatLivesElsewhere(config, cluster.look());
         if (elsewhere.isPresent()) {
           throw refused(
-              "The group %s has data, but its first nodes have lost theirs."
+              "The group %s has data, but its initial members have lost theirs."
                   .formatted(elsewhere.get()),
-              "Its members of today have the data: flotilla members add "
+              "Its current members have the data: flotilla members add "
                   + elsewhere.get()
                   + " NODE gives it to the others.");
         }
@@ -94,10 +94,10 @@ public final class InitCommand implements Callable<Integer> {
       awaitLeaders(config, cluster, isNew);
       String message =
           isNew
-              ? "Cluster %s has begun: %d nodes, groups %s."
+              ? "Cluster %s is initialised: %d nodes, groups %s."
                   .formatted(
                       config.clusterId(), config.nodes().size(), Group.names(config.groups(), " "))
-              : "Cluster %s has begun before; nothing was changed.".formatted(config.clusterId());
+              : "Cluster %s is already initialised; nothing was changed.".formatted(config.clusterId());
       options.print(terminal, Json.object("cluster", config.clusterId(), "begun", isNew), message);
       return ExitCode.DONE;
     }
@@ -122,7 +122,7 @@ public final class InitCommand implements Callable<Integer> {
     List<String> missing = missing(config, last);
     if (!missing.isEmpty()) {
       throw CommandFailure.noQuorum(
-          "Nothing was changed: a new cluster begins when all its nodes run, and there is no answer"
+          "Nothing was changed: init needs all nodes running, and there is no answer"
               + " from "
               + String.join(", ", missing)
               + ".",
@@ -178,7 +178,7 @@ public final class InitCommand implements Callable<Integer> {
         if (!theirs.slots().owners().equals(ours.slots().owners())
             || !placement(theirs).equals(placement(ours))) {
           throw refused(
-              node + " runs with another cluster file: its groups, or their nodes, are not these.",
+              node + " runs with another cluster file: the groups or their members differ.",
               SAME_FILE_ADVICE);
         }
       }
@@ -234,9 +234,9 @@ public final class InitCommand implements Callable<Integer> {
       Optional<String> problem = cluster.admin().begin(node.grpcAddress(), deadline).join();
       if (problem.isPresent()) {
         throw CommandFailure.noQuorum(
-            "Some nodes have been told to begin, but not %s: %s."
+            "Some nodes are initialised, but not %s: %s."
                 .formatted(node.name(), problem.get()),
-            "Repeat the command when it runs; it goes on from there.");
+            "When that node is running, repeat the command to continue.");
       }
     }
   }
@@ -252,8 +252,8 @@ public final class InitCommand implements Callable<Integer> {
     if (!without.isEmpty()) {
       throw CommandFailure.noQuorum(
           (isNew
-                  ? "All nodes have been told to begin, but there is no leader yet of "
-                  : "The cluster has begun before; nothing was changed. But there is no leader of ")
+                  ? "All nodes are initialised, but there is no leader yet of "
+                  : "The cluster is already initialised; nothing was changed. But there is no leader of ")
               + String.join(", ", without)
               + ".",
           "See: flotilla status" + options.cluster().argument());

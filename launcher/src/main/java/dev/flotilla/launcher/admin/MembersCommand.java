@@ -27,9 +27,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Shows the members of a group, or of every group, and changes them.",
       "",
-      "A new member is a learner until it holds what the leader holds, and a voter from then on.",
-      "Groups serve clients meanwhile. A change that breaks off leaves the old members or the new,",
-      "never a mixture. Exit code 5 when a group takes no writes."
+      "A new member is a learner until it has caught up, and then a voter. Groups keep serving",
+      "during a change. An interrupted change ends with either the old or the new members. Exit",
+      "code 5 if a group accepts no writes."
     },
     commandListHeading = "%nTo change them:%n",
     footer = {
@@ -155,13 +155,13 @@ public final class MembersCommand implements Callable<Integer> {
       description = {
         "Adds a node to a group.",
         "",
-        "It becomes a learner, catches up, and then votes. The node must run and wait for it",
-        "(flotilla node NODE --join GROUP). Exit code 1 when the group refuses, 5 when nobody leads",
-        "it."
+        "The node joins as a learner, catches up, and becomes a voter. Start it first with",
+        "flotilla node NODE --join GROUP. Exit code 1 if the change is rejected, 5 if the group",
+        "has no leader."
       },
       footer = {
         "  flotilla members add g1 n10",
-        "  flotilla members add g1 n10 --address 10.0.0.7:7001    of a node no cluster file names",
+        "  flotilla members add g1 n10 --address 10.0.0.7:7001    a node not in the cluster file",
         "  flotilla members add g1 n10 --timeout 2h               a large group, a slow link"
       })
   int add(
@@ -181,9 +181,9 @@ public final class MembersCommand implements Callable<Integer> {
       description = {
         "Removes a node from a group.",
         "",
-        "A leader transfers its leadership first. The node's process goes on and can be stopped",
-        "afterwards. Exit code 3 when the node is no member, 1 when the group refuses (the last voter",
-        "stays), 5 when nobody leads it."
+        "A leader transfers its leadership first. The node keeps running and can be stopped",
+        "afterwards. Exit code 3 if it is not a member, 1 if the change is rejected (as for the",
+        "last voter), 5 if the group has no leader."
       },
       footer = "  flotilla members remove g1 n3")
   int remove(
@@ -202,8 +202,8 @@ public final class MembersCommand implements Callable<Integer> {
       description = {
         "Adds one node to a group and removes another, as one change.",
         "",
-        "The new node learns first; in the moment it begins to vote the other is removed. Until then",
-        "the voters are as they were, so a dead node can be replaced as well as one that runs."
+        "The new node catches up as a learner, and then replaces the old voter in one step. This",
+        "works even if the old node is down."
       },
       footer = {
         "  flotilla node n10 --join g1            first, in another terminal",

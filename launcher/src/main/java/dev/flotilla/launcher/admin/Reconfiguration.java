@@ -128,7 +128,7 @@ final class Reconfiguration implements AutoCloseable {
     boolean wasReplaced = added != 0 && isVoter(now, added);
     if (!now.members().isEmpty() && now.member(removed).isEmpty() && !wasReplaced) {
       throw CommandFailure.notFound(
-          name + " is no member of " + group.name() + ".",
+          name + " is not a member of " + group.name() + ".",
           "Its members are " + names(now.members()) + ".");
     }
     return this;
@@ -207,9 +207,9 @@ final class Reconfiguration implements AutoCloseable {
         throw CommandFailure.noQuorum(
             group.name()
                 + (asked
-                    ? ": leadership was lost meanwhile, and nobody can say how it ended."
-                    : ": nobody leads the group."),
-            "See flotilla members %s%s; the same command again goes on where this one stopped."
+                    ? ": leadership was lost, and the outcome is unknown."
+                    : ": the group has no leader."),
+            "See flotilla members %s%s; repeat the command to continue."
                 .formatted(group.name(), options.cluster().argument()));
       }
       Thread.sleep(PAUSE_MILLIS);
@@ -239,7 +239,7 @@ final class Reconfiguration implements AutoCloseable {
     if (last.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED && !leaderChanged(last, leader)) {
       String why = last.getMessage();
       throw CommandFailure.failed(
-          "%s: %s%s Its members are as they were."
+          "%s: %s%s Its members are unchanged."
               .formatted(group.name(), why, why.endsWith(".") ? "" : "."),
           "See: flotilla members " + group.name() + options.cluster().argument());
     }

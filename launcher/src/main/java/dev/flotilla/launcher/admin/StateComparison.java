@@ -89,9 +89,9 @@ public final class StateComparison {
       seen.compared.addAll(at.keySet());
       seen.index = index;
       seen.hash = mostFrequent(at);
-      at.forEach((who, found) -> {
+      at.forEach((replica, found) -> {
         if (!found.equals(seen.hash)) {
-          seen.differing.add(who);
+          seen.differing.add(replica);
         }
       });
     }

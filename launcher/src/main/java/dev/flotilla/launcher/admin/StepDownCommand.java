@@ -27,9 +27,9 @@ import picocli.CommandLine.Parameters;
     name = "step-down",
     description = {
       "Transfers leadership to the most up-to-date follower; no request fails.",
-      "Of a group: its leader, asked through the balancer. Of a node: every group it leads, as before it",
-      "is stopped.",
-      "Exit code 5 when nobody took over."
+      "For a group, transfers its leadership through the balancer. For a node, transfers every",
+      "group it leads, for example before a shutdown.",
+      "Exit code 5 if no follower took over."
     },
     footer = {
       "  flotilla step-down g1              the leader of g1",

@@ -35,16 +35,16 @@ import picocli.CommandLine.Spec;
     name = "cert",
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Makes, renews, lists and revokes the certificates of a cluster.",
+      "Creates, renews, lists and revokes the certificates of a cluster.",
       "",
-      "They are made where ca.key is, and copied from there: to every machine ca.crt, ca.crl and the",
-      "files of its own processes. Running processes take new files within seconds."
+      "Run these commands on the machine with ca.key. Then copy ca.crt, ca.crl and each",
+      "process's own files to its machine. Running processes reload them within seconds."
     },
     footer = {
       "  flotilla cert create --cluster shop.yaml              for all nodes, the balancer, and you",
-      "  flotilla cert create client/orders --cluster shop.yaml   for one program more",
-      "  flotilla cert list --cluster shop.yaml                who has one, and until when",
-      "  flotilla cert renew --cluster shop.yaml               all anew, for another year",
+      "  flotilla cert create client/orders --cluster shop.yaml   for an application",
+      "  flotilla cert list --cluster shop.yaml                holders and expiry",
+      "  flotilla cert renew --cluster shop.yaml               renews all for another year",
       "  flotilla cert revoke client/orders --cluster shop.yaml"
     })
 public final class CertCommand implements Runnable {
@@ -96,8 +96,9 @@ public final class CertCommand implements Runnable {
   @Command(
       name = "create",
       description = {
-        "Makes the certificates that are missing: of all processes in the cluster file and of admin, or of",
-        "those named. The first time also the authority that signs them, whose key ca.key stays here."
+        "Creates missing certificates.",
+        "Default: for admin and all processes in the cluster file. The first run also creates the",
+        "certificate authority (CA); keep its ca.key on this machine."
       })
   int create(
       @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER)
@@ -108,7 +109,7 @@ public final class CertCommand implements Runnable {
               paramLabel = "HOST",
               split = ",",
               description =
-                  "Further host names or IP addresses at which the holder serves, commas between.")
+                  "Additional host names or IP addresses, comma-separated.")
           @Nullable List<String> addresses,
       @Mixin ClusterOptions options)
       throws IOException {
@@ -145,7 +146,7 @@ public final class CertCommand implements Runnable {
     @Option(
         names = "--days",
         paramLabel = "N",
-        description = "How long they are valid. Default: 365.")
+        description = "Validity in days. Default: 365.")
     private int days = 365;
 
     Duration lifetime() {
@@ -159,11 +160,12 @@ public final class CertCommand implements Runnable {
   @Command(
       name = "renew",
       description = {
-        "Makes certificates anew: all, or those named. They keep their addresses and get those of the",
-        "cluster file. The earlier ones stay valid until they expire or are revoked.",
+        "Reissues the given certificates, or all of them.",
+        "They keep their addresses and gain those in the cluster file. The old certificates stay",
+        "valid until they expire or are revoked.",
         "",
-        "renew ca makes another authority. In this order, each step copied to all machines before the",
-        "next one: renew ca, renew, revoke ca."
+        "To rotate the CA, run renew ca, renew, and revoke ca. Copy the files to all machines",
+        "after each step."
       })
   int renew(
       @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER + " Or ca.")
@@ -235,7 +237,7 @@ public final class CertCommand implements Runnable {
 
   @Command(
       name = "list",
-      description = "Shows all certificates: whose, until when, for what addresses.")
+      description = "Lists all certificates with holder, expiry and addresses.")
   int list(@Mixin ClusterOptions options) throws IOException {
     Target target = Target.withAuthority(options);
     Instant now = Instant.now();
@@ -281,8 +283,9 @@ public final class CertCommand implements Runnable {
   @Command(
       name = "revoke",
       description = {
-        "Revokes all certificates of a holder, also renewed ones. Processes that see the new ca.crl refuse",
-        "them within seconds, and end their connections. revoke ca stops trusting earlier authorities."
+        "Revokes all certificates of a holder, including replaced ones.",
+        "Processes with the new ca.crl reject them and close their connections within seconds.",
+        "revoke ca stops trusting earlier CAs."
       })
   int revoke(
       @Parameters(paramLabel = "HOLDER", description = HOLDER + " Or ca.") String holder,
@@ -300,14 +303,14 @@ public final class CertCommand implements Runnable {
             "Revoked, but "
                 + holder
                 + " also had a certificate of the earlier authority, which is still valid.",
-            "End it with: flotilla cert revoke ca");
+            "Revoke it with: flotilla cert revoke ca");
       }
     }
     String changed = holder.equals(CertificateFolder.CA) ? "ca.crt" : "ca.crl";
     options.print(
         terminal,
         Json.object("revoked", holder),
-        "Revoked. On other machines once they have %s."
+        "Revoked. Takes effect on other machines once they have %s."
             .formatted(target.certificates.path().resolve(changed)));
     return ExitCode.DONE;
   }

@@ -81,7 +81,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
           new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
       return new CertificateAuthority(sign(builder, pair.getPrivate()), pair.getPrivate());
     } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
-      throw new IllegalStateException("no certificate could be made", e);
+      throw new IllegalStateException("cannot create the certificate", e);
     }
   }
 
@@ -123,7 +123,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
       builder.addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
       return new Issued(sign(builder, key), pair.getPrivate());
     } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
-      throw new IllegalStateException("no certificate could be made", e);
+      throw new IllegalStateException("cannot create the certificate", e);
     }
   }
 
@@ -163,7 +163,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
               certificate.getSerialNumber(), Date.from(now), CRLReason.unspecified));
       return new JcaX509CRLConverter().getCRL(builder.build(signer(key)));
     } catch (GeneralSecurityException | OperatorCreationException e) {
-      throw new IllegalStateException("no list could be made", e);
+      throw new IllegalStateException("cannot create the revocation list", e);
     }
   }
 

@@ -51,7 +51,7 @@ public final class RootToken {
               () -> enable(balancer), attempt -> !attempt.token.isEmpty(), TIMEOUT, PAUSE_MILLIS);
       if (last.token.isEmpty()) {
         return Optional.of(
-            "warning: nobody has a token yet, only certificates open this cluster: "
+            "warning: no token was created, so clients need certificates: "
                 + last.problem
                 + ". To make one: flotilla access enable");
       }

@@ -61,11 +61,11 @@ public final class LocalCluster implements LocalNodes {
       }
       case PAUSE -> {
         send("-STOP", process(cluster, entry));
-        yield label + " was paused: it is there and does nothing";
+        yield label + " was paused";
       }
       case RESUME -> {
         send("-CONT", process(cluster, entry));
-        yield label + " goes on";
+        yield label + " was resumed";
       }
     };
   }
@@ -95,7 +95,7 @@ public final class LocalCluster implements LocalNodes {
         throw new RefusedException("kill " + signal + " " + process.pid() + " did not succeed");
       }
     } catch (IOException e) {
-      throw new RefusedException("there is no command kill here: " + e.getMessage());
+      throw new RefusedException("cannot run kill: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new RefusedException("interrupted");
@@ -106,7 +106,7 @@ public final class LocalCluster implements LocalNodes {
     requireProcesses(cluster);
     String script = StartScript.path();
     if (script == null) {
-      throw new RefusedException("only the start script knows how to start a node");
+      throw new RefusedException("starting a node requires the start script");
     }
     Optional<ProcessHandle> old = running(node);
     if (old.isPresent()) {
@@ -142,7 +142,7 @@ public final class LocalCluster implements LocalNodes {
       // A zombie counts as alive, but has no command line: the node has ended.
       if (running(node).isPresent()) {
         throw new RefusedException(
-            "%s (pid %d) was asked to end and has not within %d s; kill it first"
+            "%s (pid %d) did not stop within %d s; kill it first"
                 .formatted(node.name(), process.pid(), END_SECONDS));
       }
     } catch (ExecutionException e) {
@@ -185,7 +185,7 @@ public final class LocalCluster implements LocalNodes {
       case 200 -> node.name() + done;
       case 404 ->
           throw new RefusedException(
-              node.name() + " was started without --enable-chaos and lets nobody cut it off");
+              node.name() + " was started without --enable-chaos and cannot be partitioned");
       default ->
           throw new RefusedException(
               "%s answered HTTP %d: %s".formatted(node.name(), reply.status(), reply.detail()));

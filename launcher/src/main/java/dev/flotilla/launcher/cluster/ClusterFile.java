@@ -116,7 +116,7 @@ public record ClusterFile(
     try {
       ClusterFile found = JSON.readValue(SmallFile.read(file), ClusterFile.class);
       if (found == null) {
-        throw new IOException("it holds nothing but null");
+        throw new IOException("it contains only null");
       }
       return Optional.of(found);
     } catch (NoSuchFileException e) {
@@ -124,7 +124,7 @@ public record ClusterFile(
     } catch (IOException | JacksonException e) {
       throw CommandFailure.failed(
           file + " cannot be read: " + e.getMessage(),
-          "It describes a running cluster and is written anew at each start; delete it if none"
+          "It describes a running cluster and is rewritten at each start; delete it if none"
               + " runs.",
           e);
     }

@@ -83,7 +83,7 @@ public final class Preflight {
       if (!canBind(address.host(), 0)) {
         throw CommandFailure.badConfiguration(
             "%s is not an address of this machine (%s).".formatted(address, use),
-            "Name one that is, or 0.0.0.0 under listen and this one under advertise.");
+            "Use a local address, or set listen to 0.0.0.0 and advertise to this address.");
       }
       holder(address)
           .ifPresent(holder ->
@@ -135,7 +135,7 @@ public final class Preflight {
       throw CommandFailure.failed(
           "The disk of %s has only %d MiB left; a cluster needs at least %d MiB."
               .formatted(directory, free >> 20, MIN_FREE_BYTES >> 20),
-          "Make room, or choose a --data-dir on another disk.");
+          "Free some space, or choose a --data-dir on another disk.");
     }
   }
 }

@@ -59,7 +59,7 @@ public final class RunningLauncher {
             .filter(found -> isFlotilla(found.info().arguments()));
     if (process.isEmpty()) {
       throw CommandFailure.failed(
-          "%s is in use by process %d, which is no flotilla that can be seen from here."
+          "%s is in use by process %d, which is not a visible flotilla process."
               .formatted(directory, pid),
           "Does it run in a container, or on another machine? Stop it there.");
     }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "completion",
-    description = {"Prints a script with which the shell completes flotilla's commands with Tab."},
+    description = {"Prints a shell script for tab completion."},
     footer = {
       "  source <(flotilla completion bash)       in this shell",
       "  flotilla completion bash > ~/.local/share/bash-completion/completions/flotilla",

@@ -21,9 +21,9 @@ import picocli.CommandLine.Command;
       "  flotilla get greeting",
       "  flotilla status                   leaders and replication lag",
       "  flotilla demo                     a guided tour: a leader dies, nothing is lost",
-      "  flotilla members --help           more nodes, fewer nodes, other nodes",
+      "  flotilla members --help           add, remove or replace nodes",
       "",
-      "Each command explains itself with --help. Exit codes: 0 done, 1 failed, 2 usage, 3 not found,",
+      "Every command has --help. Exit codes: 0 done, 1 failed, 2 usage, 3 not found,",
       "4 compare failed, 5 no quorum, 70 storage failure, 78 bad configuration, 130 second Ctrl-C."
     })
 public final class RootCommand implements KeyCommands, ClusterCommands {

@@ -105,7 +105,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       if (!hash.matches()) {
         throw places.error(
             path + ".tokens",
-            "expected sha256: and 64 digits, as flotilla access token prints them");
+            "expected sha256: and 64 hex digits, as sha256sum prints them");
       }
       user.addTokenHashes(ByteString.copyFrom(HexFormat.of().parseHex(hash.group(1))));
     }

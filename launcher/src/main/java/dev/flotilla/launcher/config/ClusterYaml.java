@@ -32,7 +32,7 @@ public final class ClusterYaml {
       # timings, limits, reads and the balancer's keys, except its addresses, may be changed while the cluster is down.
       """;
   private static final String BOOTSTRAP =
-      "# bootstrap: the groups are new, and nodes without data begin them. Removed when they"
+      "# bootstrap: the groups are new, and nodes without data initialise them. Removed once they"
           + " have.\n";
 
   static final YAMLMapper MAPPER =

@@ -27,7 +27,7 @@ public final class SmallFile {
       }
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException e) {
-      throw new IOException("it is no UTF-8 text", e);
+      throw new IOException("it is not UTF-8 text", e);
     }
   }
 }

@@ -33,7 +33,7 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
       InvalidSetting.unless(
           electionTimeoutMax.compareTo(electionTimeoutMin) > 0,
           "election-timeout-max",
-          "expected more than election-timeout-min: the draw needs room");
+          "expected more than election-timeout-min, so that timeouts can be randomised");
       InvalidSetting.unless(
           leaseMargin.compareTo(electionTimeoutMin) < 0,
           "lease-margin",

@@ -26,17 +26,17 @@ import tools.jackson.databind.node.ObjectNode;
     description = {
       "Runs many operations, one per line, and prints the result of each.",
       "",
-      "  SET key value       the value is all that follows the blank after the key",
+      "  SET key value       the value is the rest of the line",
       "  GET key",
       "  DELETE key",
       "",
       "With --json a line is an object of op (put, get, delete), key, value, ttl, if_revision,",
       "if_absent, if_present, for keys and values of any kind; key_base64 and value_base64 for bytes.",
-      "Blank lines and those that begin with # are passed over.",
+      "Blank lines and those that begin with # are skipped.",
       "",
-      "Lines go in batches of up to 1000. Those on one key take effect in their order, all others of a",
-      "batch at the same time. A batch is no transaction: each line succeeds or fails by itself. That a",
-      "key is absent is an answer, not a failure. Exit code 1 when a line failed. When no answer comes",
+      "Lines are sent in batches of up to 1000. Operations on one key run in order, others",
+      "concurrently. A batch is not a transaction: each line succeeds or fails independently.",
+      "A missing key is not a failure. Exit code 1 if a line failed. If a response is lost,",
       "the rest is not sent, and nothing is sent twice."
     },
     footer = {
@@ -56,7 +56,7 @@ public final class BatchCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
-      description = "Where the lines are. Default, and for -: standard input.")
+      description = "The input file. Default, and for -: standard input.")
   private @Nullable Path file;
 
   private final Terminal terminal;
@@ -89,7 +89,7 @@ public final class BatchCommand implements Callable<Integer> {
                   lines == 1 ? "line" : "lines",
                   firstFailed.stream().map(String::valueOf).collect(Collectors.joining(", ")),
                   failed > firstFailed.size() ? " and others" : ""),
-          "The output says what became of each line.");
+          "The output has the result of each line.");
     }
     return ExitCode.DONE;
   }
@@ -110,7 +110,7 @@ public final class BatchCommand implements Callable<Integer> {
     } catch (IOException e) {
       run.flush();
       throw CommandFailure.failed(
-          "Reading broke off after line %d: %s. All lines before were sent."
+          "Reading failed after line %d: %s. All lines before were sent."
               .formatted(number, e.getMessage()),
           "",
           e);

@@ -70,7 +70,7 @@ record BatchLine(long number, String verb, String key, String json, String probl
       return Optional.of(
           refused(
               number,
-              "It is no UTF-8 text; with --json, key_base64 and value_base64 take any bytes."));
+              "It is not UTF-8 text; with --json, key_base64 and value_base64 take any bytes."));
     }
     if (text.isBlank() || text.stripLeading().startsWith("#")) {
       return Optional.empty();
@@ -123,7 +123,7 @@ record BatchLine(long number, String verb, String key, String json, String probl
       }
       return ofOperation(number, operation);
     } catch (JacksonException e) {
-      return refused(number, "It is no JSON: " + OneLine.printable(e.getOriginalMessage()));
+      return refused(number, "It is not JSON: " + OneLine.printable(e.getOriginalMessage()));
     }
   }
 

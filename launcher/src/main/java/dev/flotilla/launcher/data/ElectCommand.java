@@ -20,13 +20,13 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "elect",
     description = {
-      "Waits until it is elected and runs a command while it leads.",
-      "The others see VALUE. Without VALUE, prints that of the present leader; exit code 3 when there",
-      "is none. As to the command, see flotilla lock --help."
+      "Campaigns in an election and runs a command while it is the leader.",
+      "VALUE is published to the other participants. Without VALUE, prints the current leader's",
+      "value; exit code 3 if there is none. COMMAND runs as in flotilla lock."
     },
     footer = {
       "  flotilla elect scheduler 10.0.0.7:9000 -- ./scheduler --port 9000",
-      "  flotilla elect scheduler                           who leads?"
+      "  flotilla elect scheduler                           prints the leader's value"
     })
 public final class ElectCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -38,7 +38,7 @@ public final class ElectCommand implements Callable<Integer> {
       index = "1",
       arity = "0..1",
       paramLabel = "VALUE",
-      description = "What others learn about the leader, such as its address.")
+      description = "The value to publish as leader, such as an address.")
   private @Nullable String value;
 
   @Parameters(
@@ -60,7 +60,7 @@ public final class ElectCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     if (isValueMissing()) {
       throw CommandFailure.usage(
-          "The others need a VALUE, which stands before --.",
+          "VALUE is missing before --.",
           "As in: flotilla elect %s 10.0.0.7:9000 -- %s".formatted(name, value));
     }
     try (FlotillaClient client = options.connect(terminal)) {
@@ -85,7 +85,7 @@ public final class ElectCommand implements Callable<Integer> {
 
   private int show(Optional<KeyspaceEntry> leader) {
     if (leader.isEmpty()) {
-      terminal.problem("error: Nobody leads " + name + ".");
+      terminal.problem("error: There is no leader of " + name + ".");
       return ExitCode.NOT_FOUND;
     }
     options.print(

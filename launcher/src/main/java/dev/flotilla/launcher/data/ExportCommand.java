@@ -38,7 +38,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "PREFIX",
       arity = "0..1",
-      description = "What the keys begin with. Default: all keys.")
+      description = "The key prefix. Default: all keys.")
   private String prefix = "";
 
   private final Terminal terminal;

@@ -56,7 +56,7 @@ final class ExportedKey {
       return Optional.of(put);
     }
     if (!expires.isIntegralNumber()) {
-      throw new IllegalArgumentException("expires_at_millis is no whole number");
+      throw new IllegalArgumentException("expires_at_millis is not a whole number");
     }
     long atMillis = expires.longValue();
     return atMillis <= nowMillis

@@ -64,10 +64,10 @@ final class FileImport {
     } catch (JacksonException e) {
       throw unreadable(
           Math.max(line, e.getLocation() == null ? 0 : e.getLocation().getLineNr()),
-          "is no JSON, or was cut off",
+          "is not JSON, or was cut off",
           e);
     } catch (IllegalArgumentException e) {
-      throw unreadable(line, "is no exported key: " + e.getMessage(), e);
+      throw unreadable(line, "is not an exported key: " + e.getMessage(), e);
     }
     flush();
     return new Counts(written, kept, expired);
@@ -77,7 +77,7 @@ final class FileImport {
     flush();
     return CommandFailure.failed(
         "Line %d %s.".formatted(line, OneLine.printable(problem)),
-        "All lines before are written. With the input mended, the same command may run again.",
+        "All lines before are written. Fix the input and run the command again.",
         cause);
   }
 

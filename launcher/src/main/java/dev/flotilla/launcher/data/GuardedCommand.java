@@ -51,7 +51,7 @@ final class GuardedCommand {
     int exit = process == null ? ExitCode.DONE : end(process);
     if (lost.isDone()) {
       throw CommandFailure.failed(
-          "It was lost: the cluster heard nothing of this process for too long.",
+          "The lock or leadership was lost: its lease was not renewed in time.",
           process == null ? "" : "The command was ended, because another process may hold it now.");
     }
     return exit;

@@ -27,14 +27,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Writes the keys of flotilla export, or copies an etcd into this cluster.",
+      "Imports the output of flotilla export, or copies keys from etcd.",
       "",
-      "An export: each key gets its value, its revision and the rest of its time to live. Expired",
-      "keys are left out. The same import may run again; keys that exist then get newer revisions.",
+      "From an export: restores each key's value, revision and remaining TTL, and skips expired",
+      "keys. Repeating an import is safe; existing keys then get newer revisions.",
       "",
-      "With --etcd: first all keys of that etcd, and then every change, until Ctrl-C. So both can run side",
-      "by side until all programs use the new address. Keys with a lease are left out: their programs",
-      "create them again. Ctrl-C waits for the last changes."
+      "With --etcd: copies all keys, then replicates changes while clients migrate. Ctrl-C",
+      "copies the last changes and exits. Keys with a lease are skipped; their owners recreate",
+      "them."
     },
     footer = {
       "  flotilla import all.jsonl",
@@ -78,7 +78,7 @@ public final class ImportCommand implements Callable<Integer> {
     @Option(
         names = "--prefix",
         paramLabel = "PREFIX",
-        description = "Copies only keys that begin with it. Default: all.")
+        description = "Copies only keys with this prefix. Default: all.")
     private String prefix = "";
 
     @Option(names = "--once", description = "Copies the current keys and exits.")
@@ -134,10 +134,10 @@ public final class ImportCommand implements Callable<Integer> {
       return ExitCode.DONE;
     } catch (StatusException | IllegalStateException e) {
       throw CommandFailure.failed(
-          "The copy broke off: " + e.getMessage() + ".",
+          "The copy failed: " + e.getMessage() + ".",
           copiedRevision == null
-              ? "Nothing is wrong with what was copied; the same command begins again."
-              : "To go on, add --after " + copiedRevision + "; if that history is gone, begin again.",
+              ? "The copied keys are intact. Repeat the command to start over."
+              : "To resume, add --after " + copiedRevision + "; if that history is gone, begin again.",
           e);
     } finally {
       source.shutdownNow();
@@ -178,7 +178,7 @@ public final class ImportCommand implements Callable<Integer> {
   private void follow(EtcdCopy copy, EtcdCopy.Follower follower)
       throws StatusException, InterruptedException {
     StopSignals signals = StopSignals.install();
-    terminal.line("Changes follow. Ctrl-C ends it when the last one is here.");
+    terminal.line("Changes follow. Ctrl-C copies the last ones and exits.");
     long reported = 0;
     while (!signals.isAsked()) {
       follower.follow(POLL_INTERVAL);

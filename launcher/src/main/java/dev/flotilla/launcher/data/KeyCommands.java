@@ -85,7 +85,7 @@ public interface KeyCommands {
       @Option(
               names = "--if-revision",
               paramLabel = "REV",
-              description = "Only if the key has this revision. Exit code 4 when it has not.")
+              description = "Only if the key has this revision. Exit code 4 otherwise.")
           @Nullable String revision,
       @Option(
               names = "--if-absent",
@@ -135,7 +135,7 @@ public interface KeyCommands {
       @Option(
               names = "--if-revision",
               paramLabel = "REV",
-              description = "Only if the key has this revision. Exit code 4 when it has not.")
+              description = "Only if the key has this revision. Exit code 4 otherwise.")
           @Nullable String revision,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     KvClient.Answer answer = options.client().delete(key, KvClient.ifRevision(revision));
@@ -203,13 +203,13 @@ public interface KeyCommands {
       description = {
         "Sets a key only if it has the expected value (atomic compare-and-set).",
         "",
-        "Exit code 4 when the value is another one, or changed while this looked; 3 when there is no",
-        "such key. As with set, the new value lives until deleted unless --ttl says otherwise."
+        "Exit code 4 if the value differs or changes concurrently, 3 if the key does not exist. As",
+        "with set, the new value expires only with --ttl."
       },
       footer = {
         "  flotilla cas state ready running         exit code 4 unless it was ready",
         "  flotilla cas --absent lock me            exit code 4 when there is a lock",
-        "  flotilla cas --ttl 30s lock me me        me keeps its lock for another 30 seconds",
+        "  flotilla cas --ttl 30s lock me me        extends the lock for 30 seconds",
         "  flotilla cas config old - < file         the new value from standard input",
         "  flotilla cas -- offset -x -y             values that begin with a dash"
       })
@@ -279,6 +279,6 @@ public interface KeyCommands {
     return new CommandFailure(
         ExitCode.COMPARE_FAILED,
         message + "; it was left as it is.",
-        "Its present value: flotilla get " + key);
+        "Its current value: flotilla get " + key);
   }
 }

@@ -165,7 +165,7 @@ public final class KvClient {
     return Json.parseObject(send("", "GET", path, Map.of(), EMPTY_BODY).body())
         .orElseThrow(() ->
             CommandFailure.failed(
-                server + " answers something else than expected.",
+                server + " sent an unexpected response.",
                 "Is it a balancer? See --cluster."));
   }
 
@@ -222,14 +222,14 @@ public final class KvClient {
     try (JsonParser parser = Json.MAPPER.createParser(body)) {
       while (parser.nextToken() != JsonToken.START_ARRAY) {
         if (parser.currentToken() == null) {
-          throw new IOException("the answer is none to a batch");
+          throw new IOException("the response is not a batch result");
         }
       }
       while (parser.nextToken() == JsonToken.START_OBJECT) {
         results.accept(parser.readValueAsTree());
       }
     } catch (JacksonException e) {
-      throw e.getCause() instanceof IOException io ? io : new IOException("it is no JSON", e);
+      throw e.getCause() instanceof IOException io ? io : new IOException("it is not JSON", e);
     }
   }
 
@@ -407,7 +407,7 @@ public final class KvClient {
               code.equals("OUT_OF_BOUNDS")
                   ? text
                   : "The condition does not hold; " + key + " was left as it is.",
-              "Read it again for its present revision: flotilla get -o json " + key);
+              "Read it again for its current revision: flotilla get -o json " + key);
       case 503, 504 ->
           CommandFailure.noQuorum(
               text, "See flotilla status: the key's group may have too few nodes running.");

@@ -23,13 +23,13 @@ import tools.jackson.databind.JsonNode;
       "Lists the keys that begin with a prefix, or all, in the order of their bytes.",
       "A key that exists throughout is listed once. The list is not a point-in-time snapshot.",
       "",
-      "A key that is no text, or that would not stay on its line, is shown in base 64 behind base64:.",
-      "With -o json each key is a document on a line of its own, with nothing changed."
+      "Binary keys and keys with control characters are shown in Base64, after base64:.",
+      "With -o json, each key is printed unmodified, one document per line."
     },
     footer = {
       "  flotilla scan                          the first 1000",
       "  flotilla scan user/ --limit 20",
-      "  flotilla scan user/ --keys-only        a key a line, for scripts",
+      "  flotilla scan user/ --keys-only        one key per line, for scripts",
       "  flotilla scan log/ --from log/2026-12  from this key on",
       "  flotilla scan user/ --values -o json   values of more than 64 KiB are left out",
       "  flotilla scan -o json --limit 100000"
@@ -51,19 +51,19 @@ public final class ScanCommand implements Callable<Integer> {
   @Option(names = "--from", paramLabel = "KEY", description = "The first key to list.")
   private String from = "";
 
-  @Option(names = "--to", paramLabel = "KEY", description = "The first key not to list any more.")
+  @Option(names = "--to", paramLabel = "KEY", description = "The end of the range, exclusive.")
   private String to = "";
 
   @Option(names = "--values", description = "Lists the values too; needs -o json.")
   private boolean values;
 
-  @Option(names = "--keys-only", description = "Only the keys, one a line.")
+  @Option(names = "--keys-only", description = "Only the keys, one per line.")
   private boolean keysOnly;
 
   @Parameters(
       paramLabel = "PREFIX",
       arity = "0..1",
-      description = "What the keys begin with. Default: all keys.")
+      description = "The key prefix. Default: all keys.")
   private String prefix = "";
 
   private final Terminal terminal;
@@ -102,7 +102,7 @@ public final class ScanCommand implements Callable<Integer> {
       JsonNode page = client.scan(range, wanted, cursor);
       if (!page.path("keys").isArray()) {
         throw CommandFailure.failed(
-            "The answer is no list of keys.", "Check the URL of the balancer.");
+            "The answer is not a list of keys.", "Check the URL of the balancer.");
       }
       for (JsonNode key : page.path("keys")) {
         if (printed == limit) {

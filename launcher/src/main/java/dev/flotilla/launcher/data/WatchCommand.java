@@ -50,7 +50,7 @@ public final class WatchCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "PREFIX",
       arity = "0..1",
-      description = "What the keys begin with. Default: all keys.")
+      description = "The key prefix. Default: all keys.")
   private String prefix = "";
 
   private final Terminal terminal;

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
     name = "balancer",
     description = {
       "Runs a balancer for a cluster file until SIGTERM or Ctrl-C.",
-      "It keeps nothing, so there may be any number of them."
+      "Balancers are stateless, so you can run any number of them."
     },
     footer = {
       "  flotilla balancer --cluster cluster.yaml",
@@ -44,7 +44,7 @@ public final class BalancerCommand implements Callable<Integer> {
   @Option(
       names = "--grafana",
       paramLabel = "URL",
-      description = "Where Grafana shows this cluster, for a link in the dashboard.")
+      description = "Grafana's URL, for a link in the dashboard.")
   private @Nullable String grafana;
 
   @Option(names = "--supervised", hidden = true)
@@ -88,7 +88,7 @@ public final class BalancerCommand implements Callable<Integer> {
       terminal.line(
           "balancer of %s serves http on %s, pid %d"
               .formatted(cluster.clusterId(), listen, ProcessHandle.current().pid()));
-      terminal.line(signals.await() + ": the balancer answers what is in flight and stops.");
+      terminal.line(signals.await() + ": the balancer finishes requests in flight and stops.");
     }
     return ExitCode.DONE;
   }

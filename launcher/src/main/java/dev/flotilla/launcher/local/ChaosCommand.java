@@ -22,17 +22,17 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "ACTION",
     description = {
       "Injects a fault into a node of the cluster in the data directory.",
-      "No write that was answered is lost by it.",
+      "No acknowledged write is lost.",
       "",
-      "kill, pause, resume and restart want flotilla up --processes; partition and heal want it to have",
-      "been started with --enable-chaos."
+      "kill, pause, resume and restart need flotilla up --processes. partition and heal need",
+      "flotilla up --enable-chaos."
     },
     commandListHeading = "%nActions:%n",
     footer = {
       "  flotilla chaos kill n1           as kill -9",
-      "  flotilla chaos restart n1        starts it again; ends it first if it runs",
-      "  flotilla chaos pause n4          it is there and does nothing; resume n4",
-      "  flotilla chaos partition n7      nothing passes between it and the others; heal n7"
+      "  flotilla chaos restart n1        starts it again; stops it first if it runs",
+      "  flotilla chaos pause n4          freezes the process; undo: resume n4",
+      "  flotilla chaos partition n7      isolates it from the other nodes; undo: heal n7"
     })
 public final class ChaosCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -53,17 +53,17 @@ public final class ChaosCommand implements Runnable {
   private static String description(LocalNodes.Action action) {
     return switch (action) {
       case KILL -> "Ends a node's process at once, as kill -9 does.";
-      case PAUSE -> "Stops a node's process in its tracks, as kill -STOP does.";
-      case RESUME -> "Lets a paused process go on.";
-      case RESTART -> "Starts a node again; one that still runs is ended first, in order.";
-      case PARTITION -> "Lets nothing pass between a node and the others.";
-      case HEAL -> "Lets everything pass again.";
+      case PAUSE -> "Suspends a node's process, as kill -STOP does.";
+      case RESUME -> "Resumes a paused process.";
+      case RESTART -> "Restarts a node, stopping it cleanly first if it is running.";
+      case PARTITION -> "Drops all messages between a node and its peers.";
+      case HEAL -> "Ends a node's partition.";
     };
   }
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "Do what?");
+    throw new ParameterException(spec.commandLine(), "Which action?");
   }
 
   @Command

@@ -24,14 +24,14 @@ import tools.jackson.databind.node.ObjectNode;
     name = "demo",
     description = {
       "A guided tour of about half a minute: a leader dies, nothing is lost.",
-      "Starts ten processes on ports of their own, writes, kills a leader with kill -9, shows how long",
-      "nobody could write and that nothing is lost, starts the node again, compares all replicas, stops",
-      "everything and deletes its data."
+      "Starts ten processes on separate ports, writes keys, and kills a leader with kill -9.",
+      "Measures the failover, checks the keys, restarts the node and compares all replicas. Then",
+      "stops the cluster and deletes its data."
     },
     footer = {
       "  flotilla demo",
       "  flotilla demo --base-port 28080 --keep",
-      "  flotilla demo -o json               only what was found, when it is over"
+      "  flotilla demo -o json               prints only the final results"
     })
 public final class DemoCommand implements Callable<Integer> {
   private static final String KEEP = "To keep its data and logs: flotilla demo --keep";

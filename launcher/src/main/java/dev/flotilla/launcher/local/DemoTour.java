@@ -124,9 +124,9 @@ final class DemoTour {
       throw CommandFailure.noQuorum("Timed out waiting for " + leader + " to catch up.", "");
     }
     long caughtUpMillis = millisSince(startNanos);
-    terminal.line(leader + " holds what the others hold after " + caughtUpMillis + " ms.");
+    terminal.line(leader + " caught up after " + caughtUpMillis + " ms.");
 
-    step("All replicas hold the same", "flotilla verify");
+    step("All replicas have the same state", "flotilla verify");
     StateComparison comparison = new StateComparison();
     try (ClusterConnection cluster = new ClusterConnection(config, HASH_TIMEOUT, true)) {
       terminal.progress("waiting for replicas at the same index");

@@ -32,17 +32,17 @@ import tools.jackson.databind.JsonNode;
     description = {
       "Shows the end of the log of one process, or of all merged by time.",
       "",
-      "flotilla up logs as flotilla when everything runs in its process; with --processes it logs as",
-      "supervisor, each node under its name and the balancer as balancer. audit shows the elections,",
-      "changes of leader and of members of all nodes. up shows what flotilla start printed.",
+      "With flotilla up, the only process log is named flotilla. With --processes, there is one",
+      "per node, plus balancer and supervisor. audit has the elections, leader changes and",
+      "membership changes of all nodes. up has the output of flotilla start.",
       "",
       "Exit code 3 when there is no such log."
     },
     footer = {
       "  flotilla logs                       the last 50 lines of all",
-      "  flotilla logs -f                    and what comes, until Ctrl-C",
-      "  flotilla logs n3 --lines 200        of one node that is a process of its own",
-      "  flotilla logs --grep n3             of one node of many in one process",
+      "  flotilla logs -f                    follows new lines until Ctrl-C",
+      "  flotilla logs n3 --lines 200        one node, with --processes",
+      "  flotilla logs --grep n3             one node, without --processes",
       "  flotilla logs audit --grep g1       who led g1 and when"
     })
 public final class LogsCommand implements Callable<Integer> {
@@ -63,12 +63,12 @@ public final class LogsCommand implements Callable<Integer> {
   @Option(
       names = {"-n", "--lines"},
       paramLabel = "N",
-      description = "How many lines of what is there. Default: 50.")
+      description = "Number of existing lines to show. Default: 50.")
   private int lines = 50;
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Goes on with what comes, until Ctrl-C.")
+      description = "Follows new lines until Ctrl-C.")
   private boolean follow;
 
   @Option(names = "--grep", paramLabel = "TEXT", description = "Only lines with this text in them.")

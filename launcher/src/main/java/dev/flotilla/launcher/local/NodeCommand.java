@@ -39,15 +39,15 @@ import picocli.CommandLine.Parameters;
     description = {
       "Runs one node of a cluster; with --join, a new one.",
       "",
-      "Until SIGTERM or Ctrl-C, which make it transfer its leaderships, flush and end. Exit code 70 when its disk failed or is damaged.",
+      "On SIGTERM or Ctrl-C, the node transfers its leaderships, flushes and exits. Exit code 70",
+      "if its disk failed or is damaged.",
       "",
-      "With --join it starts as a node that is to join a group: it hosts a replica that waits, takes",
-      "no part in any vote and does no harm, until flotilla members add adds it. In the folder of",
-      "flotilla up a new node gets its number from its name, the next free ports, and a place in the",
-      "cluster file, so that it comes back with the cluster. After that it is started like any other.",
+      "With --join, the node hosts a passive replica until flotilla members add adds it to the",
+      "group. In a flotilla up directory, a new node takes its id from its name and the next",
+      "free ports. It is saved in the cluster file, so later starts need no --join.",
       "",
-      "A node without data waits for the members that have it. When the whole cluster is new, start all",
-      "its nodes and then run flotilla init, once. (flotilla up does that by itself.)"
+      "A node without data waits for the members that have it. For a new cluster, start all",
+      "nodes and then run flotilla init once. flotilla up does this automatically."
     },
     footer = {
       "  flotilla node n10 --join g1                  a tenth node beside flotilla up, for group g1",
@@ -77,7 +77,7 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--join",
       paramLabel = "GROUP",
       split = ",",
-      description = "The group (or groups, commas between) this node is to join.")
+      description = "The groups to join, comma-separated.")
   private List<String> join = new ArrayList<>();
 
   @Option(
@@ -96,7 +96,7 @@ public final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--enable-chaos",
       description =
-          "Lets whoever reaches its HTTP port cut it off from the other nodes. For demonstrations.")
+          "Allows partitioning this node through its HTTP port. For demonstrations.")
   private boolean chaos;
 
   @Option(names = "--supervised", hidden = true)
@@ -188,7 +188,7 @@ public final class NodeCommand implements Callable<Integer> {
       while (!signals.awaitOr(instance.toldToBegin())) {
         instance.shutdown(STOP_MILLIS);
         instance = start(cluster, self, resources);
-        terminal.line(self.name() + " was told that its groups are new, and begins them.");
+        terminal.line(self.name() + " received flotilla init and starts its groups.");
       }
       String why = signals.await();
       terminal.line(why + ": " + self.name() + " transfers its leaderships, flushes and stops.");
@@ -208,7 +208,7 @@ public final class NodeCommand implements Callable<Integer> {
   private void printLostGroups(List<ClusterConfig.Group> lost) {
     if (!lost.isEmpty()) {
       terminal.line(
-          "It holds nothing of %s and waits for the other members, who send it the data."
+          "It has no data of %s and waits for the other members to send it."
               .formatted(ClusterConfig.Group.names(lost, ", ")));
       terminal.line(
           "Is the whole cluster new? Then start its other nodes too, and run once:"
@@ -241,7 +241,7 @@ public final class NodeCommand implements Callable<Integer> {
             CommandFailure.badConfiguration(
                 "%s has no node %s%s."
                     .formatted(clusterOption.configFile(), wanted, DidYouMean.hint(wanted, names)),
-                "It names %s. A new node names the group it is to join: --join GROUP."
+                "It names %s. For a new node, add --join GROUP."
                     .formatted(String.join(", ", names))));
   }
 }

@@ -28,11 +28,11 @@ import picocli.CommandLine.Option;
     name = "restart",
     description = {
       "Restarts the nodes of flotilla up --processes one after the other, under load.",
-      "Each transfers its leaderships, stops, starts and catches up before the next one is touched. No",
-      "request fails. Nothing begins, and nothing goes on, unless every group has all its voters.",
+      "Each node transfers its leaderships, restarts and catches up before the next one stops.",
+      "No request fails. Each step requires all voters of every group to be up.",
       "",
-      "On machines do the same by hand: docs/deploy.md, Rolling restart. All at once: flotilla stop, then",
-      "flotilla start."
+      "For other deployments, see Rolling restart in docs/deploy.md. To restart all nodes at",
+      "once, use flotilla stop and flotilla start."
     },
     footer = {
       "  flotilla restart --rolling",
@@ -50,7 +50,7 @@ public final class RestartCommand implements Callable<Integer> {
   @Option(
       names = "--rolling",
       required = true,
-      description = "One node after the other. There is no other way, so it must be given.")
+      description = "Restarts one node at a time. Required.")
   private boolean rolling;
 
   @Option(
@@ -65,7 +65,7 @@ public final class RestartCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = DurationConverter.class,
       description =
-          "How long a restarted node follows before the next one stops, which may make it the leader. A JVM is slow in its first minute. Default: no wait.")
+          "How long a restarted node warms up as a follower before the next node stops. A JVM is slow in its first minute. Default: no wait.")
   private Duration warmUp = Duration.ZERO;
 
   private final Terminal terminal;

@@ -33,14 +33,15 @@ import picocli.CommandLine.Mixin;
     name = "start",
     description = {
       "Starts a cluster as flotilla up does, in the background.",
-      "Waits until it serves. It goes on when the terminal is closed, until flotilla stop.",
+      "Waits until the cluster is ready. It runs until flotilla stop, even if the terminal",
+      "closes.",
       "",
-      "When it runs already, that is said, and the exit code is 0. What it prints is in logs/up.out of",
-      "the data directory; when it does not come up, the end of that is shown."
+      "Exit code 0 if it is already running. Its output goes to logs/up.out in the data",
+      "directory; the last lines are shown if the start fails."
     },
     footer = {
       "  flotilla start                      three groups of three nodes, all in one process",
-      "  flotilla start --processes          a process for each, to kill as you like",
+      "  flotilla start --processes          one process per node, to test failures",
       "  flotilla start --fresh              deletes the cluster's data first",
       "  flotilla start --data-dir /tmp/five --groups 1 --nodes-per-group 5 --base-port 18080",
       "  flotilla stop                       ends it"
@@ -127,7 +128,7 @@ public final class StartCommand implements Callable<Integer> {
     if (!alreadyRunning) {
       return terminal.green("Ready") + " in " + UpCommand.seconds(millis);
     }
-    return terminal.green("Runs already")
+    return terminal.green("Already running")
         + (up.isPlain() ? "" : " as it was started; the options given here change nothing");
   }
 
@@ -191,7 +192,7 @@ public final class StartCommand implements Callable<Integer> {
       throw ended(process.exitValue(), log);
     }
     throw CommandFailure.noQuorum(
-        "The cluster is not ready after %d s; process %d goes on trying."
+        "The cluster is not ready after %d s; process %d keeps trying."
             .formatted(READY_TIMEOUT.toSeconds(), process.pid()),
         "See: flotilla logs%1$s. To end it: flotilla stop%1$s".formatted(clusterOption.argument()));
   }
@@ -223,6 +224,6 @@ public final class StartCommand implements Callable<Integer> {
           default -> ExitCode.FAILED;
         };
     return new CommandFailure(
-        code, message.toString(), "All it printed is in " + log + ", its log beside that.");
+        code, message.toString(), "Its output is in " + log + ", next to its log.");
   }
 }

@@ -20,11 +20,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "stop",
     description = {
-      "Ends the cluster that runs from a data directory; its data stays.",
-      "It may be one of flotilla start or of flotilla up: it transfers leaderships, flushes and ends.",
+      "Stops the cluster of a data directory and keeps its data.",
+      "Works for flotilla start and flotilla up. The nodes transfer leaderships, flush and exit.",
       "",
-      "Waits up to 10 seconds and says how long it took. Only a process that holds the directory's lock",
-      "is ever signalled. Exit code 0 when nothing runs, 1 when it does not end."
+      "Waits up to 10 seconds. Signals only the process that holds the directory's lock. Exit",
+      "code 0 if nothing is running, 1 if the cluster does not stop."
     },
     footer = {
       "  flotilla stop",
@@ -43,7 +43,7 @@ public final class StopCommand implements Callable<Integer> {
   @Option(
       names = "--kill",
       description =
-          "Ends it by force when it has not ended after 10 seconds. Every write that was answered is on the disks; the next start replays the log.")
+          "Kills the cluster if it has not stopped after 10 seconds. Acknowledged writes are durable; the next start replays the log.")
   private boolean kill;
 
   private final Terminal terminal;

@@ -48,11 +48,11 @@ import picocli.CommandLine.Mixin;
     name = "up",
     description = {
       "Starts a cluster on this machine: nodes, in groups, and the balancer in front.",
-      "Runs until Ctrl-C, which transfers leaderships, flushes and ends; a second one ends at once."
+      "Runs until Ctrl-C, which transfers leaderships, flushes and exits. A second Ctrl-C exits at once."
     },
     footer = {
       "  flotilla up                         three groups of three nodes, all in one process",
-      "  flotilla up --processes             a process for each, to kill as you like",
+      "  flotilla up --processes             one process per node, to test failures",
       "  flotilla up --base-port 18080       every port shifted by 10000",
       "  flotilla up --secure                certificates and a token, as in production",
       "  flotilla up --fresh                 deletes the cluster's data first",
@@ -142,7 +142,7 @@ public final class UpCommand implements Callable<Integer> {
    */
   private static @Nullable String etcdProblem(ClusterConfig config) {
     if (config.etcdGroup().isEmpty()) {
-      return "none, because this cluster began without that group; --fresh begins another";
+      return "none, because this cluster was created without that group; --fresh creates a new cluster";
     }
     ClusterConfig.Endpoint etcd = config.balancer().etcd();
     return etcd == null
@@ -165,7 +165,7 @@ public final class UpCommand implements Callable<Integer> {
           hosts.stream().filter(node -> NodeInstance.lostBy(config, node).contains(group)).toList();
       if (!without.isEmpty()) {
         terminal.problem(
-            "warning: %s has begun, but %s %s nothing of it: %s"
+            "warning: %s is initialised, but %s %s no data of it: %s"
                 .formatted(
                     group.name(),
                     without.stream()
@@ -173,8 +173,8 @@ public final class UpCommand implements Callable<Integer> {
                         .collect(Collectors.joining(", ")),
                     without.size() == 1 ? "holds" : "hold",
                     without.size() == hosts.size()
-                        ? "its data is gone. Put it back, or give it up with --set bootstrap=true."
-                        : "to be brought up to date by the others."));
+                        ? "its data is gone. Restore it, or start empty with --set bootstrap=true."
+                        : "the other members will send it."));
       }
     }
   }

@@ -26,7 +26,7 @@ public final class UpOptions {
 
   @Option(
       names = "--fresh",
-      description = "Deletes the cluster's data first. There is no way back.")
+      description = "Deletes the cluster's data first. This cannot be undone.")
   private boolean fresh;
 
   @Option(
@@ -45,21 +45,21 @@ public final class UpOptions {
   @Option(
       names = "--nodes-per-group",
       paramLabel = "N",
-      description = "How many nodes in each. Default: 3.")
+      description = "Nodes per group. Default: 3.")
   private int nodesPerGroup = 3;
 
   @Option(
       names = "--nodes",
       paramLabel = "N",
       description =
-          "How many nodes in all; with fewer than one for each place, groups share them. Default:"
-              + " groups times nodes in each.")
+          "Total number of nodes. With fewer than the default, groups share nodes. Default:"
+              + " groups times nodes per group.")
   private @Nullable Integer nodes;
 
   @Option(
       names = "--secure",
       description =
-          "Encrypts all connections and serves holders of certificates and tokens only, as in production. Makes the first ones. Later starts of the same cluster need no flag.")
+          "Enables TLS and requires a certificate or token, as in production. Creates the certificates and a root token. Later starts of the same cluster need no flag.")
   private boolean secure;
 
   @Option(
@@ -71,7 +71,7 @@ public final class UpOptions {
   @Option(
       names = "--grafana",
       paramLabel = "URL",
-      description = "Where Grafana shows this cluster, for a link in the dashboard.")
+      description = "Grafana's URL, for a link in the dashboard.")
   private @Nullable String grafana;
 
   /**

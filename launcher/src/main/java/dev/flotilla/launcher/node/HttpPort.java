@@ -270,7 +270,7 @@ final class HttpPort implements AutoCloseable {
       }
       answering = true;
       if (message.decoderResult().isFailure()) {
-        write(connection, new Response(400, "text/plain", "this is no HTTP request\n"));
+        write(connection, new Response(400, "text/plain", "this is not an HTTP request\n"));
         return;
       }
       try {

@@ -150,7 +150,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
     } catch (IOException | RuntimeException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       LOG.info(
-          "event=layout-not-written node=n{} group={} why=\"{}\"; it is tried again",
+          "event=layout-not-written node=n{} group={} why=\"{}\"; retrying",
           self,
           group,
           String.valueOf(cause.getMessage()));

@@ -203,7 +203,7 @@ final class LineProtocol {
               ? error("TOO_LARGE", "the value has " + result.getValueBytes() + " bytes")
               : result.getValue().isValidUtf8()
                   ? Json.object("value", result.getValue().toStringUtf8())
-                  : error("NOT_TEXT", "the value is no text; read it through the balancer");
+                  : error("NOT_TEXT", "the value is not text; read it through the balancer");
       default -> refusal(result.getStatus(), result.getMessage());
     };
   }

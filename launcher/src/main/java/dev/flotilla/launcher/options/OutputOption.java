@@ -13,7 +13,7 @@ public final class OutputOption {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "How to print: text or json (one document a line). Default: text.")
+      description = "How to print: text or json (one document per line). Default: text.")
   private Format format = Format.text;
 
   public boolean json() {

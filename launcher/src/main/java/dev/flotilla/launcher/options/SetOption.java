@@ -17,7 +17,7 @@ public final class SetOption {
   @Option(
       names = "--insecure",
       description =
-          "Serves addresses that other machines reach without certificates, to everybody. The same as --set insecure=true.")
+          "Allows non-loopback addresses without TLS or client certificates. The same as --set insecure=true.")
   private boolean insecure;
 
   public Overrides overrides() {

@@ -152,10 +152,10 @@ class InitCommandTest {
 
     CommandRun first = new CommandRun();
     assertThat(first.run("init", "--config", file.toString())).as(first.err()).isZero();
-    assertThat(first.out()).contains("has begun: 3 nodes, groups g1 meta.");
+    assertThat(first.out()).contains("is initialised: 3 nodes, groups g1 meta.");
     CommandRun second = new CommandRun();
     assertThat(second.run("init", "--config", file.toString())).isZero();
-    assertThat(second.out()).contains("has begun before; nothing was changed.");
+    assertThat(second.out()).contains("is already initialised; nothing was changed.");
 
     try (MetaConnection connection =
         new MetaConnection(RingSlots.layout(config), resources.network())) {
@@ -190,7 +190,7 @@ class InitCommandTest {
     CommandRun without = new CommandRun();
     assertThat(without.run("init", "--config", file.toString(), "--timeout", "1s"))
         .isEqualTo(ExitCode.NO_QUORUM);
-    assertThat(without.err()).contains("has begun before").contains("no leader of g1");
+    assertThat(without.err()).contains("is already initialised").contains("no leader of g1");
   }
 
   @Test

@@ -164,7 +164,7 @@ class MembersCommandTest {
         end(progress, step(ChangeStage.CHANGE_STAGE_NOT_APPLIED, "Another change is under way.")));
     assertThat(run("remove", "g1", "n3")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err())
-        .contains("g1: Another change is under way. Its members are as they were.");
+        .contains("g1: Another change is under way. Its members are unchanged.");
   }
 
   @Test
@@ -181,7 +181,7 @@ class MembersCommandTest {
   @Test
   void whatCanBeSeenToBeWrongIsRefusedHere() {
     assertThat(run("remove", "g1", "n4")).isEqualTo(ExitCode.NOT_FOUND);
-    assertThat(run.err()).contains("n4 is no member of g1.", "Its members are n1 n2 n3.");
+    assertThat(run.err()).contains("n4 is not a member of g1.", "Its members are n1 n2 n3.");
     assertThat(run("remove", "g9", "n1")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(run("remove", "g1", "spare")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(run("add", "g1", "n9")).isEqualTo(ExitCode.USAGE);
@@ -202,7 +202,7 @@ class MembersCommandTest {
         .isEqualTo(ExitCode.DONE);
     assertThat(run.out()).contains("\"groupsWithoutLeader\":[],\"findings\":[],\"changes\":[]}");
     assertThat(run.run("verify", config)).isEqualTo(ExitCode.DONE);
-    assertThat(run.out()).contains("All replicas hold the same.");
+    assertThat(run.out()).contains("All replicas have the same state.");
     assertThat(run.run("verify", "-o", "json", config)).isEqualTo(ExitCode.DONE);
     assertThat(run.out()).contains("{\"groups\":[{\"group\":\"g1\",\"same\":[\"n1\",");
   }
@@ -213,7 +213,7 @@ class MembersCommandTest {
     MembersCommand members = new MembersCommand(run.terminal, Duration.ofMillis(300));
     assertThat(run.run(members, "remove", "g1", "n3", "--config", file.toString()))
         .isEqualTo(ExitCode.NO_QUORUM);
-    assertThat(run.err()).contains("g1: nobody leads the group.", "goes on where this one stopped");
+    assertThat(run.err()).contains("g1: the group has no leader.", "repeat the command to continue");
     assertThat(nodes.changes).isEmpty();
   }
 }

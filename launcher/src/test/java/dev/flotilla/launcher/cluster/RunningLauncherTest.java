@@ -63,7 +63,7 @@ class RunningLauncherTest {
         .isThrownBy(() ->
             RunningLauncher.find(
                 directory, folder -> Optional.of(Integer.toString(Integer.MAX_VALUE))))
-        .withMessageContaining("no flotilla that can be seen from here");
+        .withMessageContaining("not a visible flotilla process");
   }
 
   @Test

@@ -142,7 +142,7 @@ class BatchCommandTest {
         };
     assertThat(batch(broken)).isEqualTo(ExitCode.FAILED);
     assertThat(balancer.values).containsOnlyKeys("a");
-    assertThat(run.err()).contains("Reading broke off after line 1: the disk is gone");
+    assertThat(run.err()).contains("Reading failed after line 1: the disk is gone");
   }
 
   @Test

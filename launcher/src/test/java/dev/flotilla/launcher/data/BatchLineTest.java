@@ -62,7 +62,7 @@ class BatchLineTest {
   @Test
   void bytesThatAreNoTextAreRefused() {
     assertThat(BatchLine.parse(7, new byte[] {'G', 'E', 'T', ' ', (byte) 0xff}, false))
-        .hasValueSatisfying(line -> assertThat(line.problem()).contains("no UTF-8 text"));
+        .hasValueSatisfying(line -> assertThat(line.problem()).contains("not UTF-8 text"));
   }
 
   @Test
@@ -76,13 +76,13 @@ class BatchLineTest {
 
   @Test
   void jsonThatMakesNoSenseIsRefusedInWords() {
-    assertThat(json("{")).startsWith("It is no JSON");
+    assertThat(json("{")).startsWith("It is not JSON");
     assertThat(json("tru\u009b31m")).contains("tru\ufffd31m");
     assertThat(json("[1]")).startsWith("Expected an object");
     assertThat(json("{\"op\":\"get\",\"kei\":\"a\"}"))
         .isEqualTo("There is no field kei (did you mean key?).");
     assertThat(json("{\"op\":\"get\",\"key_base64\":\"*\"}")).contains("not base 64");
-    assertThat(json("{\"op\":\"get\",\"key\":\"a\"} x")).startsWith("It is no JSON");
+    assertThat(json("{\"op\":\"get\",\"key\":\"a\"} x")).startsWith("It is not JSON");
   }
 
   @Test

@@ -252,7 +252,7 @@ class ImportCommandTest {
     CommandRun run = new CommandRun();
     assertThat(run.run("import", file.toString(), "--cluster", target.balancer))
         .isEqualTo(ExitCode.FAILED);
-    assertThat(run.err()).startsWith("error: Line 2 is no JSON, or was cut off");
+    assertThat(run.err()).startsWith("error: Line 2 is not JSON, or was cut off");
     assertThat(targetClient.get("cut/a")).isPresent();
   }
 
@@ -281,6 +281,6 @@ class ImportCommandTest {
     CommandRun run = new CommandRun();
     assertThat(run.run("import", "--etcd", "http://127.0.0.1:1", "--to", target.etcd, "--once"))
         .isEqualTo(1);
-    assertThat(run.err()).contains("error: The copy broke off: UNAVAILABLE");
+    assertThat(run.err()).contains("error: The copy failed: UNAVAILABLE");
   }
 }

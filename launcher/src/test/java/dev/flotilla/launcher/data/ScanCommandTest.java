@@ -117,7 +117,7 @@ class ScanCommandTest {
     assertThat(run.err()).contains("Is it a balancer");
     balancer.answerNext("GET", 200, "<html>");
     assertThat(scan()).isEqualTo(ExitCode.FAILED);
-    assertThat(run.err()).contains("something else than expected");
+    assertThat(run.err()).contains("sent an unexpected response");
   }
 
   @Test

@@ -69,7 +69,7 @@ class BackgroundIT {
     assertThat(ProcessHandle.of(pid)).isPresent();
     TestCluster.Ran again = start();
     assertThat(again.exitCode()).isEqualTo(ExitCode.DONE);
-    assertThat(again.output()).contains("Runs already");
+    assertThat(again.output()).contains("Already running");
     assertThat(supervisor()).isEqualTo(pid);
 
     Path followed = directory.resolve("followed");

@@ -165,7 +165,7 @@ class StartCommandTest {
     launcher.write(directory, balancer.address());
     assertThat(start(this::comesUp, launcher.locks())).isEqualTo(ExitCode.DONE);
     assertThat(started).isEmpty();
-    assertThat(run.out()).contains("Runs already as it was started", balancer.url());
+    assertThat(run.out()).contains("Already running as it was started", balancer.url());
   }
 
   @Test

@@ -202,7 +202,7 @@ final class Operations {
       case KvAnswer.Absent absent -> new Answer.Absent();
       case KvAnswer.Returned returned ->
           new Answer.Found(name(returned.value()), returned.revision());
-      case KvAnswer.Keys keys -> throw new IllegalArgumentException("nobody asked for keys");
+      case KvAnswer.Keys keys -> throw new IllegalArgumentException("unexpected key list");
       case KvAnswer.Failed failed -> throw new IllegalArgumentException("no answer: " + failed);
     };
   }
