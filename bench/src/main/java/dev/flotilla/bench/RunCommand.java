@@ -138,8 +138,7 @@ final class RunCommand implements Callable<Integer> {
       names = "--load",
       negatable = true,
       description =
-          "Write every key first, once for all rows. Default: if a workload reads"
-              + " keys.")
+          "Write every key first, once for all rows. Default: if a workload reads" + " keys.")
   private @Nullable Boolean load;
 
   @Option(names = "--seed", description = "Random seed for operations, keys, values and times.")

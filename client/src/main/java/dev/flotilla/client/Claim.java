@@ -126,7 +126,8 @@ final class Claim implements AutoCloseable {
           return false;
         }
         requireHeld();
-      } while (!mayHaveChanged(predecessor, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
+      } while (!mayHaveChanged(
+          predecessor, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
     }
   }
 

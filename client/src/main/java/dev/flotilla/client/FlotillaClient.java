@@ -327,7 +327,8 @@ public final class FlotillaClient implements AutoCloseable {
    */
   public <T> Optional<T> execute(Conditional<T> request) {
     Outcome<T> outcome = cluster.await(request, submit(request), options);
-    return outcome instanceof Outcome.NotApplied<T> notApplied && notApplied.reason() == Outcome.Reason.CONDITION
+    return outcome instanceof Outcome.NotApplied<T> notApplied
+            && notApplied.reason() == Outcome.Reason.CONDITION
         ? Optional.empty()
         : Optional.of(outcome.orElseThrow());
   }

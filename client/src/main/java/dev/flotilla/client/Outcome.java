@@ -66,7 +66,8 @@ public sealed interface Outcome<T> {
   default T orElseThrow() {
     return switch (this) {
       case Applied<T> applied -> applied.value();
-      case NotApplied<T> notApplied -> throw new NotAppliedException(notApplied.reason(), notApplied.message());
+      case NotApplied<T> notApplied ->
+          throw new NotAppliedException(notApplied.reason(), notApplied.message());
       case Unknown<T> unknown -> throw new UnknownOutcomeException(unknown.message());
     };
   }

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Watches sharded keys. Delivers each change of a key once and in order, including deletes and
- * expiry. Changes of different keys may be reordered. Closing is optional, because pending polls time
- * out. Not thread-safe.
+ * expiry. Changes of different keys may be reordered. Closing is optional, because pending polls
+ * time out. Not thread-safe.
  *
  * {@snippet :
  * ShardedWatch watch = client.watch("user:");
@@ -112,7 +112,9 @@ public final class ShardedWatch implements AutoCloseable {
     long startNanos = System.nanoTime();
     while (true) {
       CompletableFuture<?>[] pending =
-          parts.values().stream().map(part -> part.ensurePolling(polls)).toArray(CompletableFuture[]::new);
+          parts.values().stream()
+              .map(part -> part.ensurePolling(polls))
+              .toArray(CompletableFuture[]::new);
       long leftNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
       try {
         CompletableFuture.anyOf(pending).get(Math.max(0, leftNanos), TimeUnit.NANOSECONDS);

@@ -72,7 +72,8 @@ final class KeyListing {
     }
     names.add(name);
     nameBytes += name.size();
-    truncated = names.size() > 1 && (names.size() > list.getLimit() || nameBytes > list.getMaxBytes());
+    truncated =
+        names.size() > 1 && (names.size() > list.getLimit() || nameBytes > list.getMaxBytes());
     return !truncated;
   }
 

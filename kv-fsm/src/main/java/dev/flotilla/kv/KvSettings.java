@@ -67,8 +67,7 @@ public record KvSettings(
 
   private static void requireBetween(String name, long value, long min, long max) {
     if (value < min || value > max) {
-      throw new IllegalArgumentException(
-          name + " is " + value + ", must be " + min + " to " + max);
+      throw new IllegalArgumentException(name + " is " + value + ", must be " + min + " to " + max);
     }
   }
 }

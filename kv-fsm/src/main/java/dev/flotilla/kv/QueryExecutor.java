@@ -65,7 +65,10 @@ final class QueryExecutor {
     } else {
       result.setValueBytes(record.valueBytes());
     }
-    return result.setRevision(record.revision()).setExpiresAtMillis(record.expiresAtMillis()).build();
+    return result
+        .setRevision(record.revision())
+        .setExpiresAtMillis(record.expiresAtMillis())
+        .build();
   }
 
   static QueryResult.Builder result(KvState state, Status status, long nowMillis) {

@@ -1,7 +1,7 @@
 /**
- * The state machine of one ordered keyspace with history, like etcd's. The whole keyspace
- * lives in one Raft group and has one revision counter. Commands, queries and results are defined
- * in {@code flotilla/mvcc/v1/mvcc.proto}.
+ * The state machine of one ordered keyspace with history, like etcd's. The whole keyspace lives in
+ * one Raft group and has one revision counter. Commands, queries and results are defined in {@code
+ * flotilla/mvcc/v1/mvcc.proto}.
  *
  * <h2>Records</h2>
  *
@@ -17,8 +17,8 @@
  * </pre>
  *
  * A key's value at revision r is its first past value under a revision above r, or else the current
- * one, provided it was written at r or before. Current values are stored separately, so that reads of the
- * newest state cost the same however long the history is.
+ * one, provided it was written at r or before. Current values are stored separately, so that reads
+ * of the newest state cost the same however long the history is.
  *
  * <p><b>Cost of a command.</b> A put reads the current value and writes it, its event and the value
  * it replaced. A delete writes an event and moves the value. Renewing a lease writes one record.
@@ -26,14 +26,16 @@
  *
  * <h2>Incremental work</h2>
  *
- * History is compacted by a command or automatically. Reads of compacted history fail at once; its records are removed later. Each log entry removes at most {@code step} events of
- * compacted history and expires leases until as many keys are deleted. While work remains, the
- * state machine asks for further entries. All keys of a lease are deleted in one revision, up to
- * {@code maxChanges} keys; later entries delete the rest.
+ * History is compacted by a command or automatically. Reads of compacted history fail at once; its
+ * records are removed later. Each log entry removes at most {@code step} events of compacted
+ * history and expires leases until as many keys are deleted. While work remains, the state machine
+ * asks for further entries. All keys of a lease are deleted in one revision, up to {@code
+ * maxChanges} keys; later entries delete the rest.
  *
  * <h2>Leases</h2>
  *
- * A lease expires when an entry's timestamp passes its expiry time. A new term restarts every TTL, because clients cannot renew without a leader.
+ * A lease expires when an entry's timestamp passes its expiry time. A new term restarts every TTL,
+ * because clients cannot renew without a leader.
  *
  * <h2>Reads and watches</h2>
  *
@@ -44,12 +46,11 @@
  *
  * <p>A watch is a position in the history. {@code ReadEvents} returns the events from a revision on
  * and the position after them, from any replica. One reader serves any number of watches: it reads
- * each page once and dispatches the events to matching watches. A watch that resumes from a position sees
- * everything after it exactly once, in order, and each revision as a whole.
+ * each page once and dispatches the events to matching watches. A watch that resumes from a
+ * position sees everything after it exactly once, in order, and each revision as a whole.
  *
- * <p>To long-poll, an up-to-date reader sets {@code
- * min_index} of its next request one above the index of the last reply. A replica answers when it
- * has applied that entry.
+ * <p>To long-poll, an up-to-date reader sets {@code min_index} of its next request one above the
+ * index of the last reply. A replica answers when it has applied that entry.
  */
 @NullMarked
 package dev.flotilla.mvcc;

@@ -170,7 +170,9 @@ public final class ReplyBudget {
       long count = disconnected.incrementAndGet();
       if (warnings.isDue()) {
         log.warn(
-            "disconnected a client that left {} bytes of replies unread, {} so far", largestBytes, count);
+            "disconnected a client that left {} bytes of replies unread, {} so far",
+            largestBytes,
+            count);
       }
       largest.close();
       largest.disconnect.run();

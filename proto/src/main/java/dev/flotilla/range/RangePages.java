@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Merges the pages of a range into one response. All pages are read at the first page's revision, from any replica.
+ * Merges the pages of a range into one response. All pages are read at the first page's revision,
+ * from any replica.
  *
  * <pre>
  *   RangePages pages = new RangePages(range);

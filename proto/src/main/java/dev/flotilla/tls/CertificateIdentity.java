@@ -16,8 +16,8 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of a certificate's holder, encoded as a URI of the form
- * {@code flotilla://CLUSTER/ROLE/NAME} among its subject alternative names.
+ * The identity of a certificate's holder, encoded as a URI of the form {@code
+ * flotilla://CLUSTER/ROLE/NAME} among its subject alternative names.
  *
  * @param name the node id for the role NODE
  */

@@ -60,8 +60,8 @@ public final class Credentials implements AutoCloseable {
   /**
    * A resumed session skips the check of the peer's certificate, which may have been revoked or
    * lost its authority since. Servers accept tickets for longer than this, so they should send
-   * none: {@code jdk.tls.server.newSessionTicketCount=0} and, for BoringSSL,
-   * {@code jdk.tls.server.enableSessionTicketExtension=false}.
+   * none: {@code jdk.tls.server.newSessionTicketCount=0} and, for BoringSSL, {@code
+   * jdk.tls.server.enableSessionTicketExtension=false}.
    */
   private static final int SESSION_SECONDS = 1;
 

@@ -37,8 +37,8 @@ public interface NodeHandler {
   default void audit(String caller, String command, String result) {}
 
   /**
-   * Marks this node's groups as new, so that the next start bootstraps them; see
-   * {@link RaftNode#toldToBegin}.
+   * Marks this node's groups as new, so that the next start bootstraps them; see {@link
+   * RaftNode#toldToBegin}.
    *
    * @return false if no replica is waiting to be bootstrapped
    */

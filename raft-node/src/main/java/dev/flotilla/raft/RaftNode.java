@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node: one log, replicas of any number of groups, and the threads that run them.
- * {@link #builder} uses defaults; {@link #start} takes all dependencies explicitly.
+ * A node: one log, replicas of any number of groups, and the threads that run them. {@link
+ * #builder} uses defaults; {@link #start} takes all dependencies explicitly.
  */
 public final class RaftNode implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);

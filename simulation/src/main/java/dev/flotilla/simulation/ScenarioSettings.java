@@ -156,7 +156,9 @@ final class ScenarioSettings implements WorldSettings {
   @Override
   public long driftPerMillion(int node) {
     int maxDrift = scenario.driftPerMillion();
-    return maxDrift == 0 ? 0 : DeterministicRandom.below(random.roll(77, node), 2L * maxDrift + 1) - maxDrift;
+    return maxDrift == 0
+        ? 0
+        : DeterministicRandom.below(random.roll(77, node), 2L * maxDrift + 1) - maxDrift;
   }
 
   @Override

@@ -74,9 +74,7 @@ public final class SimulateCommand implements Callable<Integer> {
       description = "Faults to leave out: ${COMPLETION-CANDIDATES}.")
   private Set<Fault.Kind> without = EnumSet.noneOf(Fault.Kind.class);
 
-  @Option(
-      names = "--as-it-is",
-      description = "Report a failing run without minimising it.")
+  @Option(names = "--as-it-is", description = "Report a failing run without minimising it.")
   private boolean noShrink;
 
   @Option(names = "--hash", description = "Print each run's trace hash.")

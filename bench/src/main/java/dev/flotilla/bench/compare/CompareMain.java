@@ -74,9 +74,7 @@ public final class CompareMain implements Callable<Integer> {
   @Option(names = "--warmup", description = "Warm-up seconds per figure. Default: 3.")
   private @Nullable Double warmup;
 
-  @Option(
-      names = "--base-port",
-      description = "Base for all loopback ports. Default: 28080.")
+  @Option(names = "--base-port", description = "Base for all loopback ports. Default: 28080.")
   private int basePort = 28_080;
 
   @Option(

@@ -101,8 +101,8 @@ public final class ClusterMonitor {
       synchronized (this) {
         newAddresses =
             addresses
-                .filter(
-                    address -> !address.isEmpty() && queried.size() < MAX_NODES && queried.add(address))
+                .filter(address ->
+                    !address.isEmpty() && queried.size() < MAX_NODES && queried.add(address))
                 .toList();
         inFlight += newAddresses.size();
       }

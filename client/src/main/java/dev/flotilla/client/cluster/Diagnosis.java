@@ -100,7 +100,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (view.groups().isEmpty()) {
         return "No group is known.";
       }
-      List<String> data = unavailable.stream().filter(group -> !group.isMeta()).map(Group::name).toList();
+      List<String> data =
+          unavailable.stream().filter(group -> !group.isMeta()).map(Group::name).toList();
       if (data.isEmpty() && !unavailable.isEmpty()) {
         return "Every group with data takes writes.";
       }

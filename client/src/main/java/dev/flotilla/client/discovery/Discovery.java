@@ -78,7 +78,8 @@ public final class Discovery {
                       return null;
                     }))
             .toList();
-    CompletableFuture.allOf(queries.toArray(new CompletableFuture<?>[0])).thenRun(this::retryOrFail);
+    CompletableFuture.allOf(queries.toArray(new CompletableFuture<?>[0]))
+        .thenRun(this::retryOrFail);
   }
 
   private void onLayout(LayoutSource source, ClusterLayout layout) {

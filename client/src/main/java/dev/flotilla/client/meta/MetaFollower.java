@@ -37,7 +37,8 @@ public final class MetaFollower implements AutoCloseable {
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Timeout of the initial read. The retry then falls back to any replica. */
-  private static final CallOptions INITIAL_READ = new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
+  private static final CallOptions INITIAL_READ =
+      new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
   /** After this timeout the poll is repeated, because the replica may be partitioned. */
   private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);

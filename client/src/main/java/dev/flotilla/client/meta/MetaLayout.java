@@ -49,7 +49,8 @@ public final class MetaLayout {
     return meta.get(key)
         .thenCompose(found -> {
           MetaCopy.Entry entry =
-              found.orElseThrow(() -> new MetaException(false, "the cluster is not initialised yet"));
+              found.orElseThrow(
+                  () -> new MetaException(false, "the cluster is not initialised yet"));
           GroupLayout before = groupOf(entry);
           // The same membership is written again when nodes have moved to other addresses.
           if (members.equals(before.getMembers()) || isOlder(members, before.getMembers())) {

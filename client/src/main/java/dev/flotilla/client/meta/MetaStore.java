@@ -99,7 +99,8 @@ public final class MetaStore {
                     : OptionalLong.empty();
               }
               case KvAnswer.Failed failed -> throw new MetaException(failed);
-              case MvccAnswer.Read _ -> throw new IllegalStateException("got a query result for a command");
+              case MvccAnswer.Read _ ->
+                  throw new IllegalStateException("got a query result for a command");
             });
   }
 

@@ -34,7 +34,8 @@ final class GroupMembership {
   private final Runnable onChange;
   private volatile State state;
 
-  private record State(List<Member> members, long term, long index, @Nullable Member hintedLeader) {}
+  private record State(
+      List<Member> members, long term, long index, @Nullable Member hintedLeader) {}
 
   /**
    * @param onChange called after every change of {@link #everyone}, on the thread that caused it

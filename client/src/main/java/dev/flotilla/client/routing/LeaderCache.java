@@ -88,6 +88,7 @@ final class LeaderCache {
     leaders
         .asMap()
         .computeIfPresent(
-            group, (id, known) -> known.equals(stale) ? new Leader(NO_LEADER, known.term()) : known);
+            group,
+            (id, known) -> known.equals(stale) ? new Leader(NO_LEADER, known.term()) : known);
   }
 }

@@ -92,7 +92,8 @@ final class BackgroundFlush implements Runnable {
   /** Whether the write has ended and needs no retry. Only a lack of disk space is retried. */
   boolean isOver() {
     return completion.isDone()
-        && !(completion.isCompletedExceptionally() && completion.exceptionNow() instanceof NoRoomException);
+        && !(completion.isCompletedExceptionally()
+            && completion.exceptionNow() instanceof NoRoomException);
   }
 
   /** A new attempt of a failed write. */

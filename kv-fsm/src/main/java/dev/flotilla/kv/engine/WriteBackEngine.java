@@ -81,7 +81,8 @@ public final class WriteBackEngine implements KvEngine {
     if (!ring.keep(key, value)) {
       releaseIfWritten();
       if (backgroundWrite == null) {
-        startBackgroundWrite(); // a few unwritten records must not prevent the ring from caching reads
+        startBackgroundWrite(); // a few unwritten records must not prevent the ring from caching
+                                // reads
       }
     }
   }

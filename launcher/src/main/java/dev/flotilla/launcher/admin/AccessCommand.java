@@ -187,7 +187,8 @@ public final class AccessCommand implements Callable<Integer> {
       @Option(
               names = "--level",
               paramLabel = "LEVEL",
-              description = "observe: status and metrics. operate: also leadership transfers. admin: everything.")
+              description =
+                  "observe: status and metrics. operate: also leadership transfers. admin: everything.")
           @Nullable String level) {
     Map<String, @Nullable Object> fields =
         Json.object("action", "grant", "role", role, "read", read, "write", write, "level", level);

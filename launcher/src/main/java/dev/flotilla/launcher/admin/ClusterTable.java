@@ -90,7 +90,9 @@ public final class ClusterTable {
           config.nodeName(member.node().id()),
           row.group().name(),
           row.group().kind().text(),
-          isUnreachable ? new Cell(member.problem(), terminal::red) : role(terminal, member.state()),
+          isUnreachable
+              ? new Cell(member.problem(), terminal::red)
+              : role(terminal, member.state()),
           isUnreachable ? "" : member.replica().getTerm(),
           isUnreachable ? "" : member.replica().getCommitIndex(),
           isUnreachable ? "" : member.replica().getAppliedIndex(),

@@ -97,7 +97,8 @@ public final class InitCommand implements Callable<Integer> {
               ? "Cluster %s is initialised: %d nodes, groups %s."
                   .formatted(
                       config.clusterId(), config.nodes().size(), Group.names(config.groups(), " "))
-              : "Cluster %s is already initialised; nothing was changed.".formatted(config.clusterId());
+              : "Cluster %s is already initialised; nothing was changed."
+                  .formatted(config.clusterId());
       options.print(terminal, Json.object("cluster", config.clusterId(), "begun", isNew), message);
       return ExitCode.DONE;
     }
@@ -200,7 +201,8 @@ public final class InitCommand implements Callable<Integer> {
   static Optional<String> groupThatLivesElsewhere(ClusterConfig config, ClusterView view) {
     return config.groups().stream()
         .filter(group -> view.group(group.id()).filter(g -> g.commitIndex() > 0).isPresent())
-        .filter(group -> group.nodes().stream().noneMatch(node -> hasMembership(view, node, group.id())))
+        .filter(group ->
+            group.nodes().stream().noneMatch(node -> hasMembership(view, node, group.id())))
         .map(Group::name)
         .findFirst();
   }
@@ -234,8 +236,7 @@ public final class InitCommand implements Callable<Integer> {
       Optional<String> problem = cluster.admin().begin(node.grpcAddress(), deadline).join();
       if (problem.isPresent()) {
         throw CommandFailure.noQuorum(
-            "Some nodes are initialised, but not %s: %s."
-                .formatted(node.name(), problem.get()),
+            "Some nodes are initialised, but not %s: %s.".formatted(node.name(), problem.get()),
             "When that node is running, repeat the command to continue.");
       }
     }

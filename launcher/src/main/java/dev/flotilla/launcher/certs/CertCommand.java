@@ -108,8 +108,7 @@ public final class CertCommand implements Runnable {
               names = "--address",
               paramLabel = "HOST",
               split = ",",
-              description =
-                  "Additional host names or IP addresses, comma-separated.")
+              description = "Additional host names or IP addresses, comma-separated.")
           @Nullable List<String> addresses,
       @Mixin ClusterOptions options)
       throws IOException {
@@ -143,10 +142,7 @@ public final class CertCommand implements Runnable {
   }
 
   static final class DaysOption {
-    @Option(
-        names = "--days",
-        paramLabel = "N",
-        description = "Validity in days. Default: 365.")
+    @Option(names = "--days", paramLabel = "N", description = "Validity in days. Default: 365.")
     private int days = 365;
 
     Duration lifetime() {
@@ -235,9 +231,7 @@ public final class CertCommand implements Runnable {
     return addresses;
   }
 
-  @Command(
-      name = "list",
-      description = "Lists all certificates with holder, expiry and addresses.")
+  @Command(name = "list", description = "Lists all certificates with holder, expiry and addresses.")
   int list(@Mixin ClusterOptions options) throws IOException {
     Target target = Target.withAuthority(options);
     Instant now = Instant.now();
@@ -316,12 +310,16 @@ public final class CertCommand implements Runnable {
   }
 
   /** Fails if an earlier CA signed a current certificate: its holder would be locked out. */
-  private static void requireAllSignedByCurrentCa(CertificateFolder certificates) throws IOException {
+  private static void requireAllSignedByCurrentCa(CertificateFolder certificates)
+      throws IOException {
     X509Certificate currentCa = certificates.authorities().getFirst();
     List<String> earlier =
         certificates.issued().entrySet().stream()
             .filter(entry ->
-                !entry.getValue().getIssuerX500Principal().equals(currentCa.getSubjectX500Principal()))
+                !entry
+                    .getValue()
+                    .getIssuerX500Principal()
+                    .equals(currentCa.getSubjectX500Principal()))
             .map(Map.Entry::getKey)
             .toList();
     if (!earlier.isEmpty()) {

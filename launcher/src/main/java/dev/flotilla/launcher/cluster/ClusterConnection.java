@@ -50,7 +50,8 @@ public final class ClusterConnection implements AutoCloseable {
         new ClusterMonitor(admin, System::currentTimeMillis, timeout, stateHash, config::nodeName);
   }
 
-  private static GroupView initialView(ClusterConfig config, SlotTable slots, ClusterConfig.Group group) {
+  private static GroupView initialView(
+      ClusterConfig config, SlotTable slots, ClusterConfig.Group group) {
     return new GroupView(
         group.id(),
         group.name(),

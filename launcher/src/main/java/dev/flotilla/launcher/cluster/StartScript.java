@@ -86,7 +86,8 @@ public final class StartScript {
   }
 
   static List<String> detached(List<String> command, Predicate<String> isInstalled) {
-    return Stream.concat(Stream.of("setsid", "nohup").filter(isInstalled).limit(1), command.stream())
+    return Stream.concat(
+            Stream.of("setsid", "nohup").filter(isInstalled).limit(1), command.stream())
         .toList();
   }
 

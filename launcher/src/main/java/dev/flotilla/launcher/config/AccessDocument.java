@@ -104,8 +104,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       var hash = TOKEN.matcher(token);
       if (!hash.matches()) {
         throw places.error(
-            path + ".tokens",
-            "expected sha256: and 64 hex digits, as sha256sum prints them");
+            path + ".tokens", "expected sha256: and 64 hex digits, as sha256sum prints them");
       }
       user.addTokenHashes(ByteString.copyFrom(HexFormat.of().parseHex(hash.group(1))));
     }

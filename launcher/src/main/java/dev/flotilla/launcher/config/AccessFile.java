@@ -23,7 +23,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private String problem = "";
 
   private volatile AccessRules rules;
-  private final Thread reloader = Thread.ofVirtual().name("access-file").unstarted(this::reloadLoop);
+  private final Thread reloader =
+      Thread.ofVirtual().name("access-file").unstarted(this::reloadLoop);
 
   private AccessFile(Path file) {
     this.file = file;

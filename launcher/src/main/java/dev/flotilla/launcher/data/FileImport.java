@@ -105,9 +105,11 @@ final class FileImport {
     for (int i = 0; i < outcomes.size(); i++) {
       switch (outcomes.get(i)) {
         case Outcome.Applied<WriteResult> _ -> written++;
-        case Outcome.NotApplied<WriteResult> rejected when rejected.reason() == Outcome.Reason.CONDITION ->
+        case Outcome.NotApplied<WriteResult> rejected
+            when rejected.reason() == Outcome.Reason.CONDITION ->
             kept++;
-        case Outcome.NotApplied<WriteResult> rejected -> throw failed(lines.get(i), rejected.message());
+        case Outcome.NotApplied<WriteResult> rejected ->
+            throw failed(lines.get(i), rejected.message());
         case Outcome.Unknown<WriteResult> unknown -> throw failed(lines.get(i), unknown.message());
       }
     }

@@ -137,7 +137,9 @@ public final class ImportCommand implements Callable<Integer> {
           "The copy failed: " + e.getMessage() + ".",
           copiedRevision == null
               ? "The copied keys are intact. Repeat the command to start over."
-              : "To resume, add --after " + copiedRevision + "; if that history is gone, begin again.",
+              : "To resume, add --after "
+                  + copiedRevision
+                  + "; if that history is gone, begin again.",
           e);
     } finally {
       source.shutdownNow();

@@ -97,7 +97,8 @@ public final class KvClient {
    * @throws CommandFailure with exit code 3 when the key is absent
    */
   public Answer get(String key, String consistency) {
-    return send(key, "GET", path(key) + parameter("?consistency", consistency), Map.of(), EMPTY_BODY);
+    return send(
+        key, "GET", path(key) + parameter("?consistency", consistency), Map.of(), EMPTY_BODY);
   }
 
   /** The value and its revision; empty when the key is absent. */
@@ -165,8 +166,7 @@ public final class KvClient {
     return Json.parseObject(send("", "GET", path, Map.of(), EMPTY_BODY).body())
         .orElseThrow(() ->
             CommandFailure.failed(
-                server + " sent an unexpected response.",
-                "Is it a balancer? See --cluster."));
+                server + " sent an unexpected response.", "Is it a balancer? See --cluster."));
   }
 
   /**
@@ -256,7 +256,7 @@ public final class KvClient {
   /** Whether the balancer answers a GET with 401. False when it does not answer. */
   boolean needsLogIn(String path) {
     try {
-      Response response = exchange("GET", path, Map.of(), NOTHING);
+      Response response = exchange("GET", path, Map.of(), EMPTY_BODY);
       response.connection.disconnect();
       return response.status == 401;
     } catch (CommandFailure noAnswer) {

@@ -79,7 +79,8 @@ public final class BalancerCommand implements Callable<Integer> {
         });
     // Several balancers may share a log directory. Add the port to the log's name if the address
     // differs from the cluster file's.
-    boolean hasConfiguredAddress = listen.equals(clusterOption.config(Overrides.none()).balancer().listen());
+    boolean hasConfiguredAddress =
+        listen.equals(clusterOption.config(Overrides.none()).balancer().listen());
     String log = hasConfiguredAddress ? "balancer" : "balancer-" + listen.port();
     StopSignals signals =
         ServerStart.begin(

@@ -95,8 +95,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Option(
       names = "--enable-chaos",
-      description =
-          "Allows partitioning this node through its HTTP port. For demonstrations.")
+      description = "Allows partitioning this node through its HTTP port. For demonstrations.")
   private boolean chaos;
 
   @Option(names = "--supervised", hidden = true)

@@ -196,7 +196,9 @@ public final class NodeInstance {
                 + self.name()
                 + " again, and it rejoins its groups by itself."
             : DiskFullException.isCauseOf(cause)
-                ? "There is no room left in " + self.directory() + ". Free some space, and start again."
+                ? "There is no room left in "
+                    + self.directory()
+                    + ". Free some space, and start again."
                 : "The disk under " + self.directory() + " failed. Look at the machine's log.";
     return new CommandFailure(
         ExitCode.STORAGE, self.name() + " does not start: " + cause.getMessage(), advice, cause);
@@ -207,7 +209,12 @@ public final class NodeInstance {
       return DirectoryLock.acquire(self.directory());
     } catch (DirectoryInUseException e) {
       throw CommandFailure.failed(
-          self.name() + " is already running: pid " + e.holderPid() + " holds " + self.directory() + ".",
+          self.name()
+              + " is already running: pid "
+              + e.holderPid()
+              + " holds "
+              + self.directory()
+              + ".",
           "Stop that one first.",
           e);
     }

@@ -47,7 +47,8 @@ public final class TlsOptions {
       return authorities == null ? defaults : Optional.empty();
     }
     if (authorities == null) {
-      authorities = defaults.map(CertificateFiles::authorities).orElse(own.resolveSibling("ca.crt"));
+      authorities =
+          defaults.map(CertificateFiles::authorities).orElse(own.resolveSibling("ca.crt"));
     }
     String name = String.valueOf(own.getFileName()).replaceFirst("\\.[^.]*$", "");
     return Optional.of(

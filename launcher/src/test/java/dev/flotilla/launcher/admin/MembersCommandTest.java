@@ -163,8 +163,7 @@ class MembersCommandTest {
     nodes.onChange((node, progress) ->
         end(progress, step(ChangeStage.CHANGE_STAGE_NOT_APPLIED, "Another change is under way.")));
     assertThat(run("remove", "g1", "n3")).isEqualTo(ExitCode.FAILED);
-    assertThat(run.err())
-        .contains("g1: Another change is under way. Its members are unchanged.");
+    assertThat(run.err()).contains("g1: Another change is under way. Its members are unchanged.");
   }
 
   @Test
@@ -213,7 +212,8 @@ class MembersCommandTest {
     MembersCommand members = new MembersCommand(run.terminal, Duration.ofMillis(300));
     assertThat(run.run(members, "remove", "g1", "n3", "--config", file.toString()))
         .isEqualTo(ExitCode.NO_QUORUM);
-    assertThat(run.err()).contains("g1: the group has no leader.", "repeat the command to continue");
+    assertThat(run.err())
+        .contains("g1: the group has no leader.", "repeat the command to continue");
     assertThat(nodes.changes).isEmpty();
   }
 }

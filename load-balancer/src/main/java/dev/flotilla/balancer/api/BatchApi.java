@@ -83,7 +83,10 @@ final class BatchApi {
         try {
           KvAnswer answer = KvCalls.await(next.answer());
           maxReads = isLarge(answer) ? 1 : Math.min(MAX_RUNNING, 2 * maxReads);
-          result(json.raw(written == 0 ? "" : ","), next.operation(), withFullValue(batch, next, answer));
+          result(
+              json.raw(written == 0 ? "" : ","),
+              next.operation(),
+              withFullValue(batch, next, answer));
           json.moveTo(out);
         } finally {
           end(next);
@@ -111,7 +114,8 @@ final class BatchApi {
    * Fetches a large value that the answer omitted. Large values are read sequentially: the batch
    * would deadlock if later reads held memory that earlier reads wait for.
    */
-  private static KvAnswer withFullValue(Pass batch, Running running, KvAnswer answer) throws IOException {
+  private static KvAnswer withFullValue(Pass batch, Running running, KvAnswer answer)
+      throws IOException {
     if (!(answer instanceof KvAnswer.Found found
         && !found.complete()
         && running.operation() instanceof KvRequest.Get get)) {

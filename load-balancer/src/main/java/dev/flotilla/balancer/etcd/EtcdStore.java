@@ -43,7 +43,8 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
                 yield executed;
               }
               case KvAnswer.Failed failed -> throw EtcdErrors.ofCommand(failed);
-              case MvccAnswer.Read _ -> throw new IllegalStateException("got a query result for a command");
+              case MvccAnswer.Read _ ->
+                  throw new IllegalStateException("got a query result for a command");
             });
   }
 

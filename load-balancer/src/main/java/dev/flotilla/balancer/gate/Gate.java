@@ -212,7 +212,8 @@ public final class Gate {
     return audited ? auditOperation(caller, text, keys.get()) : null;
   }
 
-  private KvAnswer.@Nullable Failed auditOperation(Caller caller, String text, List<ByteString> keys) {
+  private KvAnswer.@Nullable Failed auditOperation(
+      Caller caller, String text, List<ByteString> keys) {
     return audit.operation(caller, text, keys)
         ? null
         : refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");

@@ -32,7 +32,8 @@ final class OperationRules {
           mayChange(
               granted, delete.key(), delete.returnValue() || isConditional(delete.precondition()));
       case KvRequest.Touch touch ->
-          mayChange(granted, touch.key(), touch.returnValue() || isConditional(touch.precondition()));
+          mayChange(
+              granted, touch.key(), touch.returnValue() || isConditional(touch.precondition()));
       case KvRequest.Add add -> mayChange(granted, add.key(), true);
       case KvRequest.Scan scan -> granted.mayRead(scan.range());
       case KvRequest.Probe _ -> granted.includes(Level.OBSERVE);
@@ -101,7 +102,9 @@ final class OperationRules {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE ->
           mayRead(
-              granted, operation.getRequestRange().getKey(), operation.getRequestRange().getRangeEnd());
+              granted,
+              operation.getRequestRange().getKey(),
+              operation.getRequestRange().getRangeEnd());
       case REQUEST_PUT -> permits(granted, operation.getRequestPut());
       case REQUEST_DELETE_RANGE -> permits(granted, operation.getRequestDeleteRange());
       case REQUEST_TXN -> permits(granted, operation.getRequestTxn());

@@ -143,8 +143,7 @@ final class IntervalIndex<V> {
   }
 
   private static <V> void find(@Nullable Node<V> node, ByteString key, Consumer<V> action) {
-    if (node == null
-        || (node.maxEnd != null && RangeOrder.BYTES.compare(key, node.maxEnd) >= 0)) {
+    if (node == null || (node.maxEnd != null && RangeOrder.BYTES.compare(key, node.maxEnd) >= 0)) {
       return;
     }
     find(node.left, key, action);

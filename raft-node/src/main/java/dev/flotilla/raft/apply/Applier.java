@@ -158,7 +158,10 @@ public final class Applier {
       } while (handle.blocked.untilRetryNanos(nowNanos) == 0);
       if (handle.blocked.isEmpty() && handle.failure == null) {
         handle.waitsForRoom = false;
-        log.info("{}: disk space available again, applied up to {}", handle.name, handle.machine.applied().index());
+        log.info(
+            "{}: disk space available again, applied up to {}",
+            handle.name,
+            handle.machine.applied().index());
         listener.onEvent(new ApplyEvent.RoomChanged(handle.group, true));
       }
     }
@@ -517,7 +520,8 @@ public final class Applier {
     if (storage) {
       int damaged =
           cause instanceof StateStorageException state && state.isDamage() ? handle.group : 0;
-      listener.onEvent(new ApplyEvent.StorageFailed(handle.name + ": " + operation, damaged, cause));
+      listener.onEvent(
+          new ApplyEvent.StorageFailed(handle.name + ": " + operation, damaged, cause));
     } else {
       listener.onEvent(new ApplyEvent.MachineFailed(handle.group, handle.failure, cause));
     }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Elections (thesis 3.4, 3.6.1) with pre-vote (9.6). Replicas refuse to vote while they hear from a
  * live leader (4.2.3).
  *
- * <p>A follower whose election timeout expires first asks whether it could win. It raises its term only
- * when a quorum has lost the leader too and has no more up-to-date log. So a replica that was
+ * <p>A follower whose election timeout expires first asks whether it could win. It raises its term
+ * only when a quorum has lost the leader too and has no more up-to-date log. So a replica that was
  * disconnected, paused or removed (H49) returns without disturbing the group.
  *
  * <p>Refused requests cause no deadlock (H15):
@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p><b>The first election</b> of a group needs the votes of all voters, since an empty log may be
  * new or lost; see {@link ReplicaState#needsAllVotes}.
  *
- * <p><b>Lease reads.</b> A leader with a lease relies on its followers not to vote for
- * {@code electionTimeoutMin} after they heard from it. This promise survives a broken connection
- * (which does not prove the leader dead), a higher term and the follower's restart. Without lease
- * reads the promise only serves liveness, and a broken connection to the leader ends it at once.
+ * <p><b>Lease reads.</b> A leader with a lease relies on its followers not to vote for {@code
+ * electionTimeoutMin} after they heard from it. This promise survives a broken connection (which
+ * does not prove the leader dead), a higher term and the follower's restart. Without lease reads
+ * the promise only serves liveness, and a broken connection to the leader ends it at once.
  */
 final class Election {
   private final ReplicaState replica;

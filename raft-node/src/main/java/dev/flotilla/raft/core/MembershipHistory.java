@@ -28,8 +28,8 @@ final class MembershipHistory {
   }
 
   /**
-   * Scans the stored entries once to recover the memberships, and the terms and checksums of
-   * {@code log}.
+   * Scans the stored entries once to recover the memberships, and the terms and checksums of {@code
+   * log}.
    */
   static MembershipHistory recover(LogReader stored, EntryLog log) {
     MembershipHistory memberships = new MembershipHistory(log.base());

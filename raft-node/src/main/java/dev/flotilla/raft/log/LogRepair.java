@@ -274,7 +274,8 @@ public final class LogRepair implements AutoCloseable {
               keepNewestComplete(group);
             }
           });
-      boolean unexplained = runs.size() == 1 && cut.isEmpty() && validHeaders.size() == scanners.size();
+      boolean unexplained =
+          runs.size() == 1 && cut.isEmpty() && validHeaders.size() == scanners.size();
       if (unexplained && validHeaders.contains(0)) {
         // The damage cannot be located, so no group counts as intact.
         cut.putAll(whole);

@@ -438,7 +438,8 @@ public final class NodeLoop {
       }
       case LoopEvent.StatusRequested requested -> requested.answer().completeExceptionally(stopped);
       case LoopEvent.LeaderRequested requested -> requested.answer().completeExceptionally(stopped);
-      case LoopEvent.TransferRequested requested -> requested.answer().completeExceptionally(stopped);
+      case LoopEvent.TransferRequested requested ->
+          requested.answer().completeExceptionally(stopped);
       case LoopEvent.DrainRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.PeerDisconnected _ -> {}
     }

@@ -84,7 +84,8 @@ final class MemberChange {
         request.hasReplace() ? request.getReplace().getReplacement() : request.getAdd();
     addedNode = added.getNode();
     address = added.getAddress();
-    removedNode = request.hasReplace() ? request.getReplace().getNode() : request.getRemove().getNode();
+    removedNode =
+        request.hasReplace() ? request.getReplace().getNode() : request.getRemove().getNode();
     goal =
         switch (request.getChangeCase()) {
           case ADD -> "adding node " + addedNode;
@@ -138,7 +139,9 @@ final class MemberChange {
   void advance() {
     CoreStatus status = replica.status();
     if (isReached(status)) {
-      end(ChangeStage.CHANGE_STAGE_DONE, stepAccepted ? "done" : "nothing to do: already in effect");
+      end(
+          ChangeStage.CHANGE_STAGE_DONE,
+          stepAccepted ? "done" : "nothing to do: already in effect");
       return;
     }
     if (!replica.leads() || status.term() != term) {
@@ -211,7 +214,8 @@ final class MemberChange {
   private Membership withLearner(Membership membership) {
     TreeSet<Integer> learners = new TreeSet<>(membership.learners());
     learners.add(addedNode);
-    Member member = new Member(addedNode, membership.incarnationOf(addedNode), address, true, removedNode);
+    Member member =
+        new Member(addedNode, membership.incarnationOf(addedNode), address, true, removedNode);
     return new Membership(membership.voters(), Set.of(), learners, Set.of(), membership.members())
         .with(member);
   }
@@ -401,7 +405,12 @@ final class MemberChange {
       listener.progress(progress.build());
     } catch (RuntimeException e) {
       // The listener failed; the change continues without it.
-      log.warn("{} {}: could not report the progress of {}", context.options.name(), replica.name, goal, e);
+      log.warn(
+          "{} {}: could not report the progress of {}",
+          context.options.name(),
+          replica.name,
+          goal,
+          e);
     }
   }
 }

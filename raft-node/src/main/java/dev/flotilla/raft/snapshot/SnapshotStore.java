@@ -208,8 +208,7 @@ public final class SnapshotStore {
     SnapshotManifest complete = manifest.build();
     Optional<String> error = ManifestFile.validationError(complete, group);
     if (error.isPresent()) {
-      throw new SnapshotDamagedException(
-          "cannot publish " + stagingDirectory + ": " + error.get());
+      throw new SnapshotDamagedException("cannot publish " + stagingDirectory + ": " + error.get());
     }
     ManifestFile.write(disk, stagingDirectory, complete);
     return adopt(stagingDirectory, complete);

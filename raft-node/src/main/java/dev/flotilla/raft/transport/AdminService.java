@@ -49,8 +49,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
       ChangeMembersRequest request, StreamObserver<ChangeMembersProgress> progress) {
     Optional<String> error = ChangeMembersCheck.validationError(request);
     if (error.isPresent()) {
-      progress.onError(
-          Status.INVALID_ARGUMENT.withDescription(error.get()).asRuntimeException());
+      progress.onError(Status.INVALID_ARGUMENT.withDescription(error.get()).asRuntimeException());
       return;
     }
     AdminAudit.change(

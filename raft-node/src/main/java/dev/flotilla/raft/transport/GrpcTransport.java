@@ -156,8 +156,7 @@ public final class GrpcTransport implements Transport {
       return Optional.of(NodeAddress.parse(text));
     } catch (IllegalArgumentException e) {
       // The peer can still dial this node.
-      log.warn(
-          "node {}: no valid address for node {}: {}", handshake.self(), node, e.getMessage());
+      log.warn("node {}: no valid address for node {}: {}", handshake.self(), node, e.getMessage());
       return Optional.empty();
     }
   }

@@ -120,8 +120,7 @@ final class PeerLink<M extends MessageLite> {
 
   /**
    * Whether a dialed stream may greet. At the peer, its greeting would replace a working stream.
-   * Once it has greeted, the peer may establish it at any time, so it counts in {@link
-   * #refusalOf}.
+   * Once it has greeted, the peer may establish it at any time, so it counts in {@link #refusalOf}.
    */
   private synchronized boolean beginGreeting(Incoming stream) {
     if (closed || established != null || !stream.counted) {

@@ -45,7 +45,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     private PeerLink<M>.@Nullable Incoming incoming;
     private boolean ended;
 
-    UnidentifiedStream(StreamType<M> type, Function<Peer, PeerLink<M>> link, StreamObserver<M> outgoing) {
+    UnidentifiedStream(
+        StreamType<M> type, Function<Peer, PeerLink<M>> link, StreamObserver<M> outgoing) {
       this.type = type;
       this.link = link;
       this.outgoing = (ServerCallStreamObserver<M>) outgoing;

@@ -63,7 +63,8 @@ final class LeaderRounds {
       return; // the leader or the quorum has changed since
     }
     long confirmed =
-        quorumValue(status, node -> node == self ? Long.MAX_VALUE : answered.getOrDefault(node, 0L));
+        quorumValue(
+            status, node -> node == self ? Long.MAX_VALUE : answered.getOrDefault(node, 0L));
     if (confirmed <= arrival.round()) {
       throw new Violation(
           "reads wait for a later round",
@@ -102,7 +103,8 @@ final class LeaderRounds {
   }
 
   private static long quorumValue(Set<Integer> voterIds, IntToLongFunction valueOfNode) {
-    long[] values = voterIds.stream().mapToInt(Integer::intValue).mapToLong(valueOfNode).sorted().toArray();
+    long[] values =
+        voterIds.stream().mapToInt(Integer::intValue).mapToLong(valueOfNode).sorted().toArray();
     return values.length == 0 ? Long.MIN_VALUE / 2 : values[(values.length - 1) / 2];
   }
 }

@@ -51,7 +51,8 @@ public final class FaultPlanner {
             case POWER_LOSS_OF_ALL, SYNC_FAILURE, READ_FAILURE, DISK_FULL, WIPE, BIT_ROT -> 6;
             default -> 60;
           };
-      int count = Math.clamp(Math.round(perSecond * (toMillis - fromMillis) / 1_000.0), 1, maxCount);
+      int count =
+          Math.clamp(Math.round(perSecond * (toMillis - fromMillis) / 1_000.0), 1, maxCount);
       for (int i = 0; i < count; i++) {
         faults.add(draw(kind));
       }

@@ -182,7 +182,8 @@ public final class Host {
   void reportMembers(BiConsumer<Integer, Members> listener) {
     if (process != null) {
       var _ =
-          process.runtime()
+          process
+              .runtime()
               .status(false)
               .thenAccept(status -> {
                 for (ReplicaStatus replica : status.getReplicasList()) {
@@ -238,7 +239,10 @@ public final class Host {
           NodeRecovery.recover(
               world.settings().nodeOptions(id),
               new NodeEnvironment(
-                  clock, disk, port, new SeededStreams(world.random().roll(id, number) ^ startCount)),
+                  clock,
+                  disk,
+                  port,
+                  new SeededStreams(world.random().roll(id, number) ^ startCount)),
               world.settings().replicas(this),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);

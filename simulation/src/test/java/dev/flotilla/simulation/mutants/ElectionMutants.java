@@ -97,7 +97,10 @@ final class ElectionMutants {
                 "H4 H49",
                 "a follower that hears its leader elects another one, leases or not")
             .in(Focus.LEASES)
-            .edit("Election", "return !request.leadershipTransfer() && hasLiveLeader();", "return false;")
+            .edit(
+                "Election",
+                "return !request.leadershipTransfer() && hasLiveLeader();",
+                "return false;")
             .edit("Election", "&& !hasLiveLeader()", "")
             .edit(
                 "Election",

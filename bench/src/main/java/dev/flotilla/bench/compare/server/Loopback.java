@@ -49,7 +49,11 @@ final class Loopback {
       process = new ProcessBuilder(command).redirectErrorStream(true).start();
     } catch (IOException e) {
       throw new IOException(
-          "there is no " + command[0] + " on the PATH; install it with: apt install " + debianPackage, e);
+          "there is no "
+              + command[0]
+              + " on the PATH; install it with: apt install "
+              + debianPackage,
+          e);
     }
     try (var reader = process.inputReader()) {
       String text = reader.readAllAsString();

@@ -40,7 +40,8 @@ public record PeersDocument(
      */
     HostPort grpcAddress() {
       int offset = LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
-      int port = address.port() < 1_024 + offset ? address.port() + offset : address.port() - offset;
+      int port =
+          address.port() < 1_024 + offset ? address.port() + offset : address.port() - offset;
       return grpc == null ? new HostPort(address.host(), port) : grpc;
     }
   }
