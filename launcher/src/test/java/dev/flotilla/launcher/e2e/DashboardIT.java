@@ -200,6 +200,21 @@ final class DashboardIT {
     }
   }
 
+  @Test
+  @Order(1)
+  void theRequestRateCountsEveryOperationOfCallers() {
+    Object total =
+        browser.executeScript(
+            """
+            const rates = {
+              get: 1, add: 2, touch: 4, mvcc_command: 8, mvcc_query: 16, probe: 32, mvcc_watch: 64
+            };
+            return import('/ui/state.js').then(({ normalise, totalRate }) =>
+              totalRate(normalise({ balancer: { rates } }).balancer.rates));
+            """);
+    assertThat(total).isEqualTo(31L);
+  }
+
   private static long chartPoints() {
     Object points =
         browser.executeScript(

@@ -3,13 +3,16 @@ package dev.flotilla.balancer.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.etcd.v3.LeaderResponse;
 import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.etcd.v3.WatchResponse;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -24,6 +27,8 @@ final class WatchStreamTest {
   private final EtcdStore store =
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
   private final OpenCalls calls = new OpenCalls(store, world.loop(1));
+  private final TestAccess access =
+      new TestAccess(TestAccess.table().toBuilder().setEnabled(false).build());
   private final Network network = new Network(1, 32, 8 * MEGABYTE);
 
   @AfterEach
@@ -37,7 +42,7 @@ final class WatchStreamTest {
     WatchStream stream =
         new WatchStream(
             calls,
-            new EtcdCall(TestGates.pass(), null, false),
+            new EtcdCall(TestGates.pass(access), null, false),
             client,
             network.replies().open(client::hangUp));
     stream.onNext(
@@ -54,6 +59,23 @@ final class WatchStreamTest {
             TxnRequest.newBuilder().addSuccess(QueueRequests.put(KEY, value, 0)).build(),
             CallOptions.DEFAULT)
         .join();
+  }
+
+  @Test
+  void idleWatchesAndObserversEndWithTheirPermission() {
+    FakeClient<WatchResponse> watcher = watch();
+    FakeClient<LeaderResponse> observer = new FakeClient<>();
+    Admission.context(Context.ROOT, TestGates.pass(access), null)
+        .run(() -> new LeaderObserver(calls, KEY, observer));
+    world.pass(1_000_000_000L);
+    assertThat(watcher.received.getLast().getCanceled()).isFalse();
+    assertThat(observer.over).isFalse();
+
+    access.set(TestAccess.table());
+    world.pass(1_000_000_000L);
+
+    assertThat(watcher.received.getLast().getCancelReason()).contains("permission denied");
+    assertThat(observer.over).isTrue();
   }
 
   /** Each client's message is a copy in memory, until the client reads it. */

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.gate.AuditTrail.Operations;
 import dev.flotilla.client.routing.CallOptions;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -52,6 +55,22 @@ final class AuditTrailTest {
     Command compact = Command.newBuilder().setCompact(Compact.getDefaultInstance()).build();
     assertThat(gate.authorise(operator, new MvccRequest.Execute(1, compact))).isNull();
     assertThat(written.poll(10, TimeUnit.SECONDS)).contains("operator@10.0.0.1", "compact");
+  }
+
+  @Test
+  void withoutAuthenticationOnlyAnAdminsCertificateCompacts() {
+    Gate gate = TestGates.open(new NoGroups(), TestGates.LIMITS, meters);
+    MvccRequest compact =
+        new MvccRequest.Execute(
+            1, Command.newBuilder().setCompact(Compact.getDefaultInstance()).build());
+    Principal user = new Principal("ann", Set.of(), ByteString.EMPTY);
+    Principal admin = new Principal("admin", Set.of(AccessRules.ROOT), ByteString.EMPTY);
+    assertThat(gate.authorise(gate.connect("10.0.0.1", user), compact))
+        .isInstanceOfSatisfying(
+            KvAnswer.Failed.class,
+            failed -> assertThat(failed.code()).isEqualTo(FailureCode.FORBIDDEN));
+    assertThat(gate.authorise(gate.connect("10.0.0.1", admin), compact)).isNull();
+    assertThat(gate.authorise(gate.connect("10.0.0.1"), compact)).as("without TLS").isNull();
   }
 
   private static KvAnswer put(Gate gate, Caller caller) {

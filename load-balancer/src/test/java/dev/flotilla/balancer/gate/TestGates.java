@@ -14,12 +14,22 @@ public final class TestGates {
   private TestGates() {}
 
   public static Gate open(KvService service, GateLimits limits, MeterRegistry registry) {
+    return gate(service, limits, AccessSource.OPEN, registry);
+  }
+
+  private static Gate gate(
+      KvService service, GateLimits limits, AccessSource access, MeterRegistry registry) {
     AuditTrail audit = new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry);
-    return new Gate(service, limits, new AccessControl(AccessSource.OPEN, null), audit, registry);
+    return new Gate(service, limits, new AccessControl(access, null), audit, registry);
   }
 
   public static Pass pass() {
-    Gate gate = open(new NoGroups(), LIMITS, new SimpleMeterRegistry());
+    return pass(AccessSource.OPEN);
+  }
+
+  /** The pass of an anonymous caller, who loses all rights once access is enabled. */
+  public static Pass pass(AccessSource access) {
+    Gate gate = gate(new NoGroups(), LIMITS, access, new SimpleMeterRegistry());
     return gate.enter(gate.connect("somebody"));
   }
 }

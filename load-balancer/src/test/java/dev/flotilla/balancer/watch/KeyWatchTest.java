@@ -88,12 +88,18 @@ final class KeyWatchTest {
     final List<String> seen = new ArrayList<>();
     Optional<WatchPosition> last = Optional.empty();
     boolean ready = true;
+    boolean permitted = true;
     int missed;
     boolean ended;
 
     @Override
     public boolean isReady() {
       return ready;
+    }
+
+    @Override
+    public boolean isPermitted() {
+      return permitted;
     }
 
     @Override
@@ -227,6 +233,15 @@ final class KeyWatchTest {
     world.pass(20 * SECOND);
     assertThat(client.seen).isEmpty();
     assertThat(client.last.orElseThrow().toString()).isNotEqualTo(first);
+  }
+
+  @Test
+  void anIdleWatchEndsWithItsPermission() {
+    Client client = new Client();
+    watch("a", client);
+    client.permitted = false;
+    world.pass(10 * SECOND);
+    assertThat(client.ended).isTrue();
   }
 
   @Test
