@@ -13,6 +13,7 @@ const RATE_LINES = [
   { name: 'put', colour: '--line-2', dash: [8, 4] },
   { name: 'delete', colour: '--line-3', dash: [2, 3] },
   { name: 'scan', colour: '--line-4', dash: [10, 3, 2, 3] },
+  { name: 'other', colour: '--line-5', dash: [14, 3] },
   { name: 'failed', colour: '--line-bad', dash: [4, 2] },
 ];
 

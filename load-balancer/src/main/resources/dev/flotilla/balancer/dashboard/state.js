@@ -145,14 +145,16 @@ export function normalise(raw) {
 
 function traffic(raw) {
   const from = object(raw);
-  const rates = object(from.rates);
+  // Probes and long polls for changes are the balancer's own requests, so they do not count.
+  const { get, put, delete: deletes, scan, probe, mvcc_watch, ...other } = object(from.rates);
   const latency = from.latencyMicros;
   return {
     rates: {
-      get: number(rates.get),
-      put: number(rates.put),
-      delete: number(rates.delete),
-      scan: number(rates.scan),
+      get: number(get),
+      put: number(put),
+      delete: number(deletes),
+      scan: number(scan),
+      other: totalRate(Object.values(other).map(number)),
     },
     failed: number(from.failed),
     retries: number(from.retries),
@@ -219,8 +221,8 @@ export class History {
 /** Everything the views draw from. */
 export class State {
   snapshot = null;
-  /** get, put, delete, scan, failed: per second. */
-  rates = new History(5);
+  /** get, put, delete, scan, other, failed: per second. */
+  rates = new History(6);
   /** p50, p99, p99.9: microseconds. */
   latency = new History(3);
   /** [{at, lost, endangered}]: names of the groups that took no writes, or had warnings. */
@@ -250,7 +252,7 @@ export class State {
 
   #pushTraffic(atMillis, { rates, failed, latencyMicros }) {
     const at = atMillis / 1000;
-    this.rates.push(at, [rates.get, rates.put, rates.delete, rates.scan, failed]);
+    this.rates.push(at, [rates.get, rates.put, rates.delete, rates.scan, rates.other, failed]);
     const l = latencyMicros ?? { p50: null, p99: null, p999: null };
     this.latency.push(at, [l.p50, l.p99, l.p999].map((v) => (v === null ? null : Math.max(1, v))));
   }
