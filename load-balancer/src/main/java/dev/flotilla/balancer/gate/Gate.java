@@ -162,11 +162,13 @@ public final class Gate {
 
   KvAnswer.@Nullable Failed authorise(Caller caller, MvccRequest request) {
     AccessRules rules = access.rules();
-    // Compaction is an administrative action, so it is always audited.
-    boolean audited =
-        request instanceof MvccRequest.Execute write
-            ? write.command().hasCompact() || audit.wants(true)
-            : audit.wants(false);
+    // Compaction is an administrative action, so it is always checked and audited.
+    boolean compacts = request instanceof MvccRequest.Execute write && write.command().hasCompact();
+    if (compacts && !permits(caller, Level.OPERATE)) {
+      audit.denied(caller, OperationKeys.name(request), OperationKeys.of(request));
+      return refused(FailureCode.FORBIDDEN, "permission denied");
+    }
+    boolean audited = compacts || audit.wants(request instanceof MvccRequest.Execute);
     return rules.isOpen() && !audited
         ? null
         : authorise(
