@@ -133,6 +133,13 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   }
 
   @Override
+  void tick(long nowNanos) {
+    if (!call.pass().mayRead(KeyInterval.ofPrefix(QueueRequests.prefix(name)))) {
+      fail(EtcdErrors.ofLock(EtcdErrors.permissionDenied(), call).getStatus());
+    }
+  }
+
+  @Override
   void release() {
     stopWatching();
   }

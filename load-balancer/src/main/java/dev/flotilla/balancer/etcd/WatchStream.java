@@ -99,7 +99,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
     @Override
     protected boolean take(List<Event> events, long upTo) {
-      if (!call.pass().mayRead(interval)) {
+      if (!isPermitted()) {
         cancel(this, PERMISSION_DENIED);
         return true;
       }
@@ -119,6 +119,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
       }
       quiet = false;
       return true;
+    }
+
+    boolean isPermitted() {
+      return call.pass().mayRead(interval);
     }
 
     private boolean wants(Event event) {
@@ -377,11 +381,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
-  /** Sends progress notifications to idle watches that requested them. */
+  /** Cancels watches that lost their permission, and sends requested progress notifications. */
   @Override
   void tick(long nowNanos) {
-    for (Watch watch : watches.values()) {
-      if (!watch.quiet) {
+    for (Watch watch : List.copyOf(watches.values())) {
+      if (!watch.isPermitted()) {
+        cancel(watch, PERMISSION_DENIED);
+      } else if (!watch.quiet) {
         watch.quiet = true;
         watch.quietSinceNanos = nowNanos;
       } else if (watch.request.getProgressNotify()

@@ -39,7 +39,7 @@ public final class KeyWatch {
      */
     void missed(WatchPosition position);
 
-    /** Whether the caller may still read the keys. Checked before each delivery. */
+    /** Whether the caller may still read the keys. Checked before each delivery, and when idle. */
     default boolean isPermitted() {
       return true;
     }
@@ -148,6 +148,10 @@ public final class KeyWatch {
 
   private void reportProgress() {
     if (closed) {
+      return;
+    }
+    if (!listener.isPermitted()) {
+      fail();
       return;
     }
     watchers.forEach((group, watcher) -> {
