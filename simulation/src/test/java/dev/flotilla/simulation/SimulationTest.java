@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Marks;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -107,14 +109,22 @@ class SimulationTest {
   void nothingGoesWrongWhereNothingGoesWrong() {
     for (long seed = 1; seed <= Math.max(2, SEEDS / 30); seed++) {
       RunResult result = Simulation.run(seed, Profile.CALM);
-      assertThat(result.passed()).as(() -> report(result, Profile.SWARM)).isTrue();
+      assertThat(result.passed()).as(() -> report(result, Profile.CALM)).isTrue();
       assertThat(result.marks().count(Mark.COMMAND_UNKNOWN)).isZero();
     }
   }
 
-  private static String report(RunResult result, Profile profile) {
+  @Test
+  void theReplayCommandLeavesOutTheSameFaults() {
+    RunResult result = Simulation.run(1, Profile.CALM);
+    assertThat(report(result, Profile.CALM).strip()).endsWith("--from 1");
+    assertThat(report(result, Profile.CALM, Fault.Kind.PAUSE, Fault.Kind.KILL).strip())
+        .endsWith("--profile CALM --seeds 1 --from 1 --without KILL,PAUSE");
+  }
+
+  private static String report(RunResult result, Profile profile, Fault.Kind... without) {
     StringWriter text = new StringWriter();
-    new FailureReport(result, profile).print(new PrintWriter(text));
+    new FailureReport(result, profile, Set.of(without)).print(new PrintWriter(text));
     return text.toString();
   }
 }
