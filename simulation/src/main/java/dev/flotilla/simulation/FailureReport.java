@@ -3,6 +3,8 @@ package dev.flotilla.simulation;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.world.Violation;
 import java.io.PrintWriter;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Prints a failed run for the developer who investigates it. */
 final class FailureReport {
@@ -10,10 +12,12 @@ final class FailureReport {
 
   private final RunResult result;
   private final Scenarios.Profile profile;
+  private final Set<Fault.Kind> without;
 
-  FailureReport(RunResult result, Scenarios.Profile profile) {
+  FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind> without) {
     this.result = result;
     this.profile = profile;
+    this.without = without;
   }
 
   void print(PrintWriter out) {
@@ -32,9 +36,10 @@ final class FailureReport {
     }
     out.println();
     new SpaceTimeDiagram(result.lastEvents()).print(out, LAST_ROWS);
+    String kinds = without.stream().sorted().map(Fault.Kind::name).collect(Collectors.joining(","));
     out.printf(
-        "%nreplay: flotilla simulate --profile %s --seeds 1 --from %d%n",
-        profile, result.scenario().seed());
+        "%nreplay: flotilla simulate --profile %s --seeds 1 --from %d%s%n",
+        profile, result.scenario().seed(), kinds.isEmpty() ? "" : " --without " + kinds);
     out.flush();
   }
 }

@@ -161,7 +161,7 @@ public final class SimulateCommand implements Callable<Integer> {
     out.printf("%nseed %d fails: %s%n", result.scenario().seed(), result.violation());
     out.flush();
     RunResult smallest = noShrink ? result : new Shrinker(result, out::println).shrink();
-    new FailureReport(smallest, profile).print(out);
+    new FailureReport(smallest, profile, without).print(out);
   }
 
   private void progress(PrintWriter out, long nanos) {
