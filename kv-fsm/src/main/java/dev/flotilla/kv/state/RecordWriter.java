@@ -1,9 +1,13 @@
 package dev.flotilla.kv.state;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import java.util.Arrays;
 
-/** Encodes a record: bytes and non-negative varints. */
+/**
+ * Encodes a record: bytes and non-negative varints. Protobuf's streams use the same varints, but
+ * would cost one more object for each record.
+ */
 public final class RecordWriter {
   private byte[] bytes;
   private int length;
@@ -58,7 +62,7 @@ public final class RecordWriter {
   }
 
   public static int sizeOf(long value) {
-    return value == 0 ? 1 : (70 - Long.numberOfLeadingZeros(value)) / 7;
+    return CodedOutputStream.computeUInt64SizeNoTag(value);
   }
 
   private void reserve(int more) {

@@ -9,7 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Encodes a membership for log entries and snapshot metadata. Numbers are unsigned LEB128.
+ * Encodes a membership for log entries and snapshot metadata. Numbers are unsigned LEB128, coded
+ * here because the core depends on the JDK only.
  *
  * <pre>
  * version          1 byte
