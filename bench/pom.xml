@@ -27,6 +27,11 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
+    <!-- Decodes Redis's replies in comparisons, so that bench needs no parser of its own. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-redis</artifactId>
+    </dependency>
     <!-- Jackson reads cluster.json and the nodes' status, and writes the reports as JSON. -->
     <dependency>
       <groupId>tools.jackson.core</groupId>

@@ -9,10 +9,16 @@ import dev.flotilla.bench.driver.OperationFailure.Effect;
 import dev.flotilla.bench.protocol.Protocol;
 import dev.flotilla.bench.protocol.SocketDriver;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
-import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.MessageToMessageDecoder;
+import io.netty.handler.codec.redis.ErrorRedisMessage;
+import io.netty.handler.codec.redis.FullBulkStringRedisMessage;
+import io.netty.handler.codec.redis.RedisBulkStringAggregator;
+import io.netty.handler.codec.redis.RedisDecoder;
+import io.netty.handler.codec.redis.RedisMessage;
+import io.netty.handler.codec.redis.SimpleStringRedisMessage;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -38,14 +44,14 @@ public final class RedisDrivers implements SystemDrivers {
     private static final byte[] END = {'\r', '\n'};
 
     /**
-     * @param line the first line: {@code +OK}, {@code -ERR ...}, {@code $128}
+     * @param line {@code +OK}, {@code -ERR ...}, or {@code $} for a bulk string
      * @param value the content of a bulk string; otherwise empty
      */
     record Answer(String line, byte[] value) {}
 
     @Override
     public void addDecoder(ChannelPipeline pipeline) {
-      pipeline.addLast(new AnswerDecoder());
+      pipeline.addLast(new RedisDecoder(), new RedisBulkStringAggregator(), new AnswerDecoder());
     }
 
     @Override
@@ -82,30 +88,20 @@ public final class RedisDrivers implements SystemDrivers {
     }
   }
 
-  /** Decodes single-line replies and bulk strings, the only replies to SET and GET. */
-  private static final class AnswerDecoder extends ByteToMessageDecoder {
-    private static final int MAX_LINE_BYTES = 1 << 10;
+  /** Copies a reply out of Netty's buffers, because the driver releases nothing. */
+  private static final class AnswerDecoder extends MessageToMessageDecoder<RedisMessage> {
+    private static final byte[] NONE = {};
 
     @Override
-    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-      int start = in.readerIndex();
-      int lineBytes = in.bytesBefore((byte) '\n') + 1;
-      if (lineBytes == 0) {
-        if (in.readableBytes() > MAX_LINE_BYTES) {
-          throw new DecoderException("a line without an end");
-        }
-        return;
-      }
-      String line = in.toString(start, lineBytes, US_ASCII).strip();
-      boolean hasValue = line.startsWith("$") && !line.equals("$-1");
-      int length = hasValue ? Integer.parseInt(line.substring(1)) : 0;
-      int answerBytes = lineBytes + (hasValue ? length + 2 : 0);
-      if (in.readableBytes() < answerBytes) {
-        return;
-      }
-      byte[] value = new byte[length];
-      in.getBytes(start + lineBytes, value).skipBytes(answerBytes);
-      out.add(new Resp.Answer(line, value));
+    protected void decode(ChannelHandlerContext context, RedisMessage reply, List<Object> out) {
+      out.add(
+          switch (reply) {
+            case FullBulkStringRedisMessage bulk ->
+                new Resp.Answer("$", ByteBufUtil.getBytes(bulk.content()));
+            case SimpleStringRedisMessage text -> new Resp.Answer("+" + text.content(), NONE);
+            case ErrorRedisMessage error -> new Resp.Answer("-" + error.content(), NONE);
+            default -> new Resp.Answer(reply.toString(), NONE);
+          });
     }
   }
 }
