@@ -70,7 +70,7 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
   private static final int MAX_ROWS = 100;
   private static final int MAX_CLIENTS = 10_000;
   private static final int MAX_THREADS = 64;

@@ -328,7 +328,7 @@ class SecureClusterTest {
                       .setClusterId(config.clusterId())
                       .setNode(2)
                       .setToNode(1)
-                      .setProtocolVersion(1))
+                      .setProtocolVersion(2))
               .build());
       assertThat(end.get(20, TimeUnit.SECONDS).getDescription())
           .isEqualTo("the certificate is not that of node 2");

@@ -176,7 +176,7 @@ class StrangerTest {
             .setClusterId(config.clusterId())
             .setNode(STRANGER)
             .setIncarnation(7)
-            .setProtocolVersion(1)
+            .setProtocolVersion(2)
             .setToNode(to)
             .build();
     messages.onNext(MessageBatch.newBuilder().setHello(hello).build());

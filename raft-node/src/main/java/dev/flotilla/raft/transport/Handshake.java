@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 record Handshake(int self, long incarnation, String clusterId) {
 
   /** Both ends of a stream must speak the same version. */
-  static final int PROTOCOL_VERSION = 1;
+  static final int PROTOCOL_VERSION = 2;
 
   private static final Pattern CLUSTER_NAME = Pattern.compile("[A-Za-z0-9._-]{1,63}");
 
