@@ -170,6 +170,10 @@ public final class SuiteSecurity {
     return new Network(1).with(ON ? credentials("client-tests") : null);
   }
 
+  static Network adminNetwork() {
+    return new Network(1).with(ON ? credentials(ProcessCredentials.ADMIN) : null);
+  }
+
   /** With a certificate of the role {@code client}. */
   public static FlotillaClientBuilder client(String... addresses) {
     FlotillaClientBuilder builder = FlotillaClient.builder(addresses);

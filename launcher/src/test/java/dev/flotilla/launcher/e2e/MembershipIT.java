@@ -2,14 +2,18 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.launcher.SuiteAdmin;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.awaitility.Awaitility;
@@ -100,12 +104,11 @@ class MembershipIT {
     Awaitility.await("equal hashes")
         .atMost(Duration.ofSeconds(60))
         .until(() ->
-            cluster.views(true).stream()
-                    .filter(view -> members.contains(view.node()))
-                    .flatMap(view -> view.replicas().stream())
-                    .filter(replica -> replica.group().equals("g1"))
-                    .map(NodeView.Replica::stateHash)
-                    .map(String::valueOf)
+            cluster.view(true).nodes().stream()
+                    .filter(node -> members.contains(node.name()))
+                    .flatMap(node -> node.status().getReplicasList().stream())
+                    .filter(replica -> replica.getGroupName().equals("g1"))
+                    .map(ReplicaStatus::getStateHash)
                     .distinct()
                     .count()
                 == 1);
@@ -159,18 +162,16 @@ class MembershipIT {
   }
 
   private static Set<String> members() {
-    NodeView.Replica leader =
+    ClusterView.Member leader =
         Awaitility.await("a leader")
             .atMost(Duration.ofSeconds(60))
-            .until(
-                () ->
-                    cluster.views(false).stream()
-                        .flatMap(view -> view.replicas().stream())
-                        .filter(NodeView.Replica::leads)
-                        .max((a, b) -> Long.compare(a.term(), b.term()))
-                        .orElse(null),
-                Objects::nonNull);
-    return new TreeSet<>(leader.voters());
+            .until(() -> SuiteAdmin.leader(cluster.view(false), "g1"), Optional::isPresent)
+            .orElseThrow();
+    Map<Integer, String> names = new HashMap<>();
+    cluster.file().nodes().forEach(node -> names.put(node.id(), node.name()));
+    Set<String> voters = new TreeSet<>();
+    leader.replica().getVotersList().forEach(id -> voters.add(names.getOrDefault(id, "n" + id)));
+    return voters;
   }
 
   private static void change(String phase, Set<String> members, String verb, String... nodes)

@@ -3,15 +3,17 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.cluster.ClusterFile;
-import dev.flotilla.launcher.cluster.NodeView;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -97,14 +99,22 @@ class ProcessClusterTest {
         .until(() ->
             List.of("g1", "etcd", "meta").stream()
                 .allMatch(group ->
-                    cluster.views(true).stream()
-                            .flatMap(view -> view.replicas().stream())
-                            .filter(replica -> replica.group().equals(group))
-                            .map(NodeView.Replica::stateHash)
-                            .filter(Objects::nonNull)
+                    SuiteAdmin.replicas(cluster.view(true), group)
+                            .map(ReplicaStatus::getStateHash)
                             .distinct()
                             .count()
                         == 1));
+    Awaitility.await("the same hash over HTTP")
+        .atMost(Duration.ofSeconds(60))
+        .until(() ->
+            SuiteAdmin.leader(cluster.view(true), "g1")
+                .filter(ProcessClusterTest::servesItsHash)
+                .isPresent());
+  }
+
+  private static boolean servesItsHash(ClusterView.Member member) {
+    String hash = HexFormat.of().toHexDigits(member.replica().getStateHash());
+    return cluster.page(member.node().name(), "/raft/status?hash=true").orElse("").contains(hash);
   }
 
   @Test

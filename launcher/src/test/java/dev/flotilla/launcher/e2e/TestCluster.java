@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.e2e;
 
+import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ClusterFile;
-import dev.flotilla.launcher.cluster.NodeProbe;
-import dev.flotilla.launcher.cluster.NodeView;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.Overrides;
@@ -34,7 +34,7 @@ final class TestCluster implements AutoCloseable {
   private final int basePort;
   private final List<String> arguments;
   private final List<Process> startedByHand = new ArrayList<>();
-  private NodeProbe probe;
+  private SuiteAdmin admin;
   private Process launcher;
   private Path output;
 
@@ -56,7 +56,7 @@ final class TestCluster implements AutoCloseable {
       cluster.launcher.destroy();
       throw e;
     }
-    cluster.probe = new NodeProbe(Duration.ofSeconds(2));
+    cluster.admin = new SuiteAdmin();
     return cluster;
   }
 
@@ -130,25 +130,18 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** How every node is, by what it says itself. */
-  List<NodeView> views(boolean stateHash) {
-    Map<String, String> addresses = new LinkedHashMap<>();
-    file().nodes().forEach(node -> addresses.put(node.name(), node.http()));
-    return probe.nodes(addresses, stateHash);
+  ClusterView view(boolean stateHash) {
+    return admin.view(file().nodes().stream().map(ClusterFile.NodeEntry::grpc).toList(), stateHash);
+  }
+
+  /** A page of a node's HTTP port; empty unless the answer is 200. */
+  Optional<String> page(String name, String path) {
+    return admin.page(node(name).http(), path);
   }
 
   /** The leader of a group with the highest term, if any node says it leads. */
   Optional<String> leaderOf(String group) {
-    String leader = null;
-    long term = -1;
-    for (NodeView view : views(false)) {
-      for (NodeView.Replica replica : view.replicas()) {
-        if (replica.group().equals(group) && replica.leads() && replica.term() > term) {
-          leader = view.node();
-          term = replica.term();
-        }
-      }
-    }
-    return Optional.ofNullable(leader);
+    return SuiteAdmin.leader(view(false), group).map(leader -> leader.node().name());
   }
 
   String awaitLeaderOf(String group) {
@@ -180,17 +173,19 @@ final class TestCluster implements AutoCloseable {
 
   private void transfer(String group, String from, String to) {
     ClusterConfig config = ClusterYaml.read(Path.of(file().configuration()), Overrides.none());
-    NodeProbe.transferLeadership(node(from).grpc(), config.groupNamed(group).id(), node(to).id());
+    admin.transferLeadership(node(from).grpc(), config.groupNamed(group).id(), node(to).id());
   }
 
   /** Waits until every replica has applied what its group has committed by now. */
   void awaitCaughtUp() {
     Map<String, Long> committed = new LinkedHashMap<>();
-    views(false)
-        .forEach(view ->
-            view.replicas()
-                .forEach(
-                    replica -> committed.merge(replica.group(), replica.commitIndex(), Math::max)));
+    ClusterView now =
+        Awaitility.await("all nodes answer")
+            .atMost(Duration.ofSeconds(120))
+            .pollDelay(Duration.ZERO)
+            .until(() -> view(false), TestCluster::allAnswer);
+    SuiteAdmin.replicas(now)
+        .forEach(each -> committed.merge(each.getGroupName(), each.getCommitIndex(), Math::max));
     Awaitility.await("replicas caught up")
         .atMost(Duration.ofSeconds(120))
         .pollInterval(Duration.ofMillis(50))
@@ -198,14 +193,17 @@ final class TestCluster implements AutoCloseable {
   }
 
   private boolean haveApplied(Map<String, Long> committed) {
-    return views(false).stream()
-        .allMatch(view ->
-            view.problem() == null
-                && view.replicas().stream()
-                    .allMatch(replica ->
-                        replica.leader() != null
-                            && replica.appliedIndex()
-                                >= committed.getOrDefault(replica.group(), 0L)));
+    ClusterView view = view(false);
+    return allAnswer(view)
+        && SuiteAdmin.replicas(view)
+            .allMatch(replica ->
+                replica.getLeader() != 0
+                    && replica.getAppliedIndex()
+                        >= committed.getOrDefault(replica.getGroupName(), 0L));
+  }
+
+  private static boolean allAnswer(ClusterView view) {
+    return view.nodes().stream().allMatch(ClusterView.Node::answers);
   }
 
   private ClusterFile.NodeEntry node(String name) {
@@ -382,7 +380,7 @@ final class TestCluster implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    probe.close();
+    admin.close();
     Files.deleteIfExists(output);
   }
 }

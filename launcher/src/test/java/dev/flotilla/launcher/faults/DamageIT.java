@@ -2,7 +2,7 @@ package dev.flotilla.launcher.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,7 +65,7 @@ class DamageIT {
   }
 
   private static long compactions() {
-    return cluster.replica(cluster.awaitLeader()).map(NodeView.Replica::compactions).orElse(0L);
+    return cluster.replica(cluster.awaitLeader()).map(ReplicaStatus::getCompactions).orElse(0L);
   }
 
   private static void closeCluster() {

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -69,7 +69,7 @@ final class DamagedFile implements FaultCase {
   }
 
   private boolean takesPart(FaultedCluster cluster) {
-    return cluster.replica(victim).filter(replica -> replica.leader() != null).isPresent();
+    return cluster.replica(victim).filter(replica -> replica.getLeader() != 0).isPresent();
   }
 
   /** Keeps the node away until the others have dropped what it needs, and lets it catch up. */
@@ -85,7 +85,7 @@ final class DamagedFile implements FaultCase {
   }
 
   private static long compactions(FaultedCluster cluster) {
-    return cluster.replica(cluster.awaitLeader()).map(NodeView.Replica::compactions).orElse(0L);
+    return cluster.replica(cluster.awaitLeader()).map(ReplicaStatus::getCompactions).orElse(0L);
   }
 
   @Override

@@ -1,15 +1,17 @@
 package dev.flotilla.launcher.faults;
 
+import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.launcher.cluster.NodeProbe;
-import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -33,7 +35,7 @@ final class FaultedCluster implements AutoCloseable {
   private final List<ServerProcess> nodes = new ArrayList<>();
   private final ServerProcess balancer;
   private final List<Path> smallDisks = new ArrayList<>();
-  private final NodeProbe probe;
+  private final SuiteAdmin admin;
 
   private FaultedCluster(Path directory, int groups, ClusterNetwork network) throws IOException {
     this.directory = directory;
@@ -44,7 +46,7 @@ final class FaultedCluster implements AutoCloseable {
     Path config = directory.resolve("flotilla.yaml");
     Files.writeString(config, "bootstrap: true\n" + yaml());
     SuiteSecurity.useCertificates(config);
-    probe = new NodeProbe(Duration.ofSeconds(2));
+    admin = new SuiteAdmin();
     for (int node = 1; node <= groups * NODES_PER_GROUP; node++) {
       nodes.add(
           new ServerProcess(
@@ -180,36 +182,17 @@ final class FaultedCluster implements AutoCloseable {
     return network.address(node) + ":" + network.grpcPort(node);
   }
 
-  List<NodeView> views(boolean stateHash) {
-    return views(IntStream.rangeClosed(1, nodes.size()).boxed().toList(), stateHash);
+  private ClusterView view(boolean stateHash) {
+    return view(IntStream.rangeClosed(1, nodes.size()).boxed().toList(), stateHash);
   }
 
-  private List<NodeView> views(List<Integer> ids, boolean stateHash) {
-    Map<String, String> addresses = new LinkedHashMap<>();
-    ids.forEach(id -> addresses.put("n" + id, http(id)));
-    return probe.nodes(addresses, stateHash);
+  private ClusterView view(List<Integer> ids, boolean stateHash) {
+    return admin.view(ids.stream().map(this::grpcAddress).toList(), stateHash);
   }
 
   /** The first group's leader with the highest term, if any node says it leads. */
   Optional<Integer> leader() {
-    return leader(views(false), -1).map(Led::node);
-  }
-
-  /** A leader and its term. */
-  private record Led(int node, long term) {}
-
-  private static Optional<Led> leader(List<NodeView> views, long afterTerm) {
-    Optional<Led> leader = Optional.empty();
-    long term = afterTerm;
-    for (NodeView view : views) {
-      for (NodeView.Replica replica : view.replicas()) {
-        if (replica.group().equals("g1") && replica.leads() && replica.term() > term) {
-          term = replica.term();
-          leader = Optional.of(new Led(Integer.parseInt(view.node().substring(1)), term));
-        }
-      }
-    }
-    return leader;
+    return SuiteAdmin.leader(view(false), "g1").map(leader -> leader.node().id());
   }
 
   /**
@@ -220,14 +203,19 @@ final class FaultedCluster implements AutoCloseable {
    */
   Takeover awaitTakeover(int from, long oldTerm, long sinceNanos) {
     List<Integer> others = victims().stream().filter(id -> id != from).toList();
-    Led led =
+    ClusterView.Member leader =
         Awaitility.await("another leader of g1 than n" + from + " of term " + oldTerm)
             .atMost(Takeover.PATIENCE)
             .pollDelay(Duration.ZERO)
             .pollInterval(Duration.ofMillis(10))
-            .until(() -> leader(views(others, false), oldTerm), Optional::isPresent)
+            .until(
+                () ->
+                    SuiteAdmin.leader(view(others, false), "g1")
+                        .filter(found -> found.replica().getTerm() > oldTerm),
+                Optional::isPresent)
             .orElseThrow();
-    return new Takeover(from, oldTerm, led.node(), led.term(), System.nanoTime() - sinceNanos);
+    long term = leader.replica().getTerm();
+    return new Takeover(from, oldTerm, leader.node().id(), term, System.nanoTime() - sinceNanos);
   }
 
   int awaitLeader() {
@@ -254,27 +242,20 @@ final class FaultedCluster implements AutoCloseable {
           }
           int leader = awaitLeader();
           if (leader != wanted) {
-            NodeProbe.transferLeadership(grpcAddress(leader), 1, wanted);
+            admin.transferLeadership(grpcAddress(leader), 1, wanted);
           }
           return leader().filter(id -> id == wanted).isPresent() && isHealthy();
         });
   }
 
   /** How a node sees its replica of the first group; empty when it does not answer. */
-  Optional<NodeView.Replica> replica(int node) {
-    return views(false).get(node - 1).replicas().stream()
-        .filter(replica -> replica.group().equals("g1"))
-        .findFirst();
+  Optional<ReplicaStatus> replica(int node) {
+    return SuiteAdmin.replicas(view(List.of(node), false), "g1").findFirst();
   }
 
   /** The first group's term as its members know it; the highest. */
   long term() {
-    return views(false).stream()
-        .flatMap(view -> view.replicas().stream())
-        .filter(replica -> replica.group().equals("g1"))
-        .mapToLong(NodeView.Replica::term)
-        .max()
-        .orElse(0);
+    return SuiteAdmin.replicas(view(false), "g1").mapToLong(ReplicaStatus::getTerm).max().orElse(0);
   }
 
   /** Waits until everything runs, follows and has applied all there is. */
@@ -291,30 +272,34 @@ final class FaultedCluster implements AutoCloseable {
 
   /** Whether everything runs, follows and has applied nearly all there is. */
   boolean isHealthy() {
-    return isHealthy(views(false)) && probe.isReady(balancerAddress);
+    // Faults also hit the nodes' HTTP ports, which must recover too.
+    return isHealthy(view(false))
+        && admin.page(balancerAddress, "/readyz").isPresent()
+        && IntStream.rangeClosed(1, nodes.size())
+            .allMatch(id -> admin.page(http(id), "/raft/status").isPresent());
   }
 
-  private boolean isHealthy(List<NodeView> views) {
+  private boolean isHealthy(ClusterView view) {
     Map<String, Long> commits = new HashMap<>();
     Map<String, Integer> leaders = new HashMap<>();
     int replicas = 0;
-    for (NodeView view : views) {
-      for (NodeView.Replica replica : view.replicas()) {
-        commits.merge(replica.group(), replica.commitIndex(), Math::max);
-        leaders.merge(replica.group(), replica.leads() ? 1 : 0, Integer::sum);
-        replicas += replica.group().equals("meta") ? 0 : 1;
-      }
+    for (ReplicaStatus replica : SuiteAdmin.replicas(view).toList()) {
+      String group = replica.getGroupName();
+      commits.merge(group, replica.getCommitIndex(), Math::max);
+      leaders.merge(group, replica.getRole() == Role.ROLE_LEADER ? 1 : 0, Integer::sum);
+      replicas += group.equals("meta") ? 0 : 1;
     }
     // A follower of a busy group is a little behind at any moment.
     return replicas == nodes.size()
         && leaders.values().stream().allMatch(count -> count == 1)
-        && views.stream()
-            .flatMap(view -> view.replicas().stream())
+        && SuiteAdmin.replicas(view)
             .allMatch(replica ->
-                replica.leader() != null
-                    && !replica.changing()
-                    && (replica.leads() || replica.state().equals("FOLLOWER"))
-                    && replica.appliedIndex() + 200 >= commits.getOrDefault(replica.group(), 0L));
+                replica.getLeader() != 0
+                    && replica.getMembershipSettled()
+                    && (replica.getRole() == Role.ROLE_LEADER
+                        || replica.getRole() == Role.ROLE_FOLLOWER)
+                    && replica.getAppliedIndex() + 200
+                        >= commits.getOrDefault(replica.getGroupName(), 0L));
   }
 
   /**
@@ -329,22 +314,21 @@ final class FaultedCluster implements AutoCloseable {
         .pollInterval(Duration.ofMillis(100))
         .until(() -> {
           agreed.clear();
-          return agree(views(true), agreed);
+          return agree(view(true), agreed);
         });
     return agreed;
   }
 
-  private boolean agree(List<NodeView> views, Map<String, String> agreed) {
+  private boolean agree(ClusterView view, Map<String, String> agreed) {
     int replicas = 0;
-    for (NodeView view : views) {
-      for (NodeView.Replica replica : view.replicas()) {
-        String hash = replica.appliedIndex() + ":" + replica.stateHash();
-        String other = agreed.putIfAbsent(replica.group(), hash);
-        if (replica.stateHash() == null || (other != null && !other.equals(hash))) {
-          return false;
-        }
-        replicas += replica.group().equals("meta") ? 0 : 1;
+    for (ReplicaStatus replica : SuiteAdmin.replicas(view).toList()) {
+      String hash =
+          replica.getAppliedIndex() + ":" + HexFormat.of().toHexDigits(replica.getStateHash());
+      String other = agreed.putIfAbsent(replica.getGroupName(), hash);
+      if (other != null && !other.equals(hash)) {
+        return false;
       }
+      replicas += replica.getGroupName().equals("meta") ? 0 : 1;
     }
     return replicas == nodes.size();
   }
@@ -405,7 +389,7 @@ final class FaultedCluster implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
-    probe.close();
+    admin.close();
     network.close();
     for (Path disk : smallDisks) {
       HostTools.attempt("umount", disk.toString());

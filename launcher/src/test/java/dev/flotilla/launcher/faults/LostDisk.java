@@ -2,7 +2,8 @@ package dev.flotilla.launcher.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -71,14 +72,14 @@ final class LostDisk implements FaultCase {
         .until(() ->
             cluster
                 .replica(victim)
-                .filter(replica -> replica.leader() != null)
-                .filter(replica -> replica.state().equals("FOLLOWER"))
+                .filter(replica -> replica.getLeader() != 0)
+                .filter(replica -> replica.getRole() == Role.ROLE_FOLLOWER)
                 .isPresent());
   }
 
   @Override
   public String shown(FaultedCluster cluster) {
-    List<NodeView.Replica> replicas = cluster.replica(victim).stream().toList();
+    List<ReplicaStatus> replicas = cluster.replica(victim).stream().toList();
     assertThat(replicas).as("n" + victim).hasSize(1);
     assertThat(cluster.folder(victim)).isDirectory();
     // A voter it is by now; before that its leader took it for the stranger that it was.
@@ -92,7 +93,7 @@ final class LostDisk implements FaultCase {
         + " was given another disk; "
         + distrust
         + "; now "
-        + replicas.getFirst().state();
+        + replicas.getFirst().getRole().name().replace("ROLE_", "");
   }
 
   @Override

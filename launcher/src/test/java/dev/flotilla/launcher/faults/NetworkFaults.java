@@ -2,7 +2,8 @@ package dev.flotilla.launcher.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.NodeView;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
 import java.util.List;
 import java.util.Set;
 import java.util.function.ToLongFunction;
@@ -100,7 +101,7 @@ final class NetworkFaults {
       }
       // The old leader notices, though nobody can tell it.
       Awaitility.await("n" + victim + ", which is cut off, does not lead any more")
-          .until(() -> cluster.replica(victim).filter(replica -> !replica.leads()).isPresent());
+          .until(() -> cluster.replica(victim).filter(replica -> replica.getRole() != Role.ROLE_LEADER).isPresent());
       return seen + outcome + "; " + OwnDoor.refuses(cluster, victim);
     }
 
@@ -231,15 +232,15 @@ final class NetworkFaults {
     public void inject(FaultedCluster cluster) {
       victim = cluster.followers().getFirst();
       leader = cluster.awaitLeader();
-      snapshotsBefore = number(cluster, victim, NodeView.Replica::snapshotsInstalled);
-      compactionsAtFirst = number(cluster, leader, NodeView.Replica::compactions);
-      positionAtFirst = number(cluster, leader, NodeView.Replica::commitIndex);
+      snapshotsBefore = number(cluster, victim, ReplicaStatus::getSnapshotsInstalled);
+      compactionsAtFirst = number(cluster, leader, ReplicaStatus::getCompactions);
+      positionAtFirst = number(cluster, leader, ReplicaStatus::getCommitIndex);
       heapAtFirst = Resources.liveHeapKib(cluster.node(leader).pid());
       cluster.namespaces().narrow(victim, "400kbit");
     }
 
     private static long number(
-        FaultedCluster cluster, int node, ToLongFunction<NodeView.Replica> property) {
+        FaultedCluster cluster, int node, ToLongFunction<ReplicaStatus> property) {
       return cluster.replica(node).map(property::applyAsLong).orElse(0L);
     }
 
@@ -250,7 +251,7 @@ final class NetworkFaults {
       Awaitility.await("the leader's log is shortened although n" + victim + " is behind")
           .until(() ->
               cluster.awaitLeader() != leader
-                  || number(cluster, leader, NodeView.Replica::compactions)
+                  || number(cluster, leader, ReplicaStatus::getCompactions)
                       >= compactionsAtFirst + 3);
       String heap = "";
       if (cluster.node(leader).isAlive()) {
@@ -258,7 +259,7 @@ final class NetworkFaults {
         assertThat(grown).as("KiB more on the leader's heap").isLessThan(MAX_MORE_HEAP_KIB);
         heap = ", the leader's heap grew by " + grown + " KiB";
       }
-      long behind = number(cluster, leader, NodeView.Replica::commitIndex) - positionAtFirst;
+      long behind = number(cluster, leader, ReplicaStatus::getCommitIndex) - positionAtFirst;
       return dropped
           + " packets did not fit the link to n"
           + victim
@@ -276,7 +277,7 @@ final class NetworkFaults {
 
     @Override
     public void judge(FaultTrial.Course course) {
-      assertThat(number(course.cluster(), victim, NodeView.Replica::snapshotsInstalled))
+      assertThat(number(course.cluster(), victim, ReplicaStatus::getSnapshotsInstalled))
           .as("snapshots that n" + victim + " took in place of what it had missed")
           .isGreaterThan(snapshotsBefore);
     }

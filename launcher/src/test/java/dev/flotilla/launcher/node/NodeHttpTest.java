@@ -88,6 +88,41 @@ class NodeHttpTest {
   }
 
   @Test
+  void raftStatusDescribesEachReplica() throws Exception {
+    node.replica =
+        node.replica.toBuilder()
+            .setRole(Role.ROLE_LEADER)
+            .setLeader(1)
+            .addAllVoters(List.of(1, 2))
+            .addLearners(12)
+            .setSnapshotsInstalled(4)
+            .setCompactions(5)
+            .build();
+    JsonNode status = json("/raft/status?hash=true");
+    assertThat(status.path("node").asString()).isEqualTo("n1");
+    assertThat(status.path("cluster").asString()).isEqualTo("c");
+    assertThat(status.path("pid").asLong()).isEqualTo(ProcessHandle.current().pid());
+    JsonNode expected =
+        JSON.readTree(
+            """
+            {"group": "g1", "state": "LEADER", "standing": "MEMBER", "term": 7, "leader": "n1",
+             "commitIndex": 100, "appliedIndex": 99, "lastLogIndex": 101,
+             "voters": ["n1", "n2"], "learners": ["n12"], "changing": false,
+             "stateHash": "ffffffffffffffff", "snapshotsInstalled": 4, "compactions": 5}
+            """);
+    for (String field : expected.propertyNames()) {
+      assertThat(status.path("groups").path(0).path(field).toString())
+          .as(field)
+          .isEqualTo(expected.path(field).toString());
+    }
+
+    node.replica = node.replica.toBuilder().clearLeader().setMembershipSettled(false).build();
+    JsonNode changing = json("/raft/status").path("groups").path(0);
+    assertThat(changing.path("leader").isNull()).isTrue();
+    assertThat(changing.path("changing").asBoolean()).isTrue();
+  }
+
+  @Test
   void whoeverNeverHeardALeaderSaysSo() throws Exception {
     node.replica = node.replica.toBuilder().clearSinceLeaderContactMillis().build();
     JsonNode status = json("/raft/status");
