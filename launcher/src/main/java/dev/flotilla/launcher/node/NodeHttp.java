@@ -166,7 +166,7 @@ public final class NodeHttp implements AutoCloseable {
 
   private Response metrics(String meters)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return new Response(200, MetricsText.CONTENT_TYPE, MetricsText.of(status(false)) + meters);
+    return new Response(200, NodeMeters.CONTENT_TYPE, StatusMeters.scrape(status(false)) + meters);
   }
 
   /**

@@ -36,6 +36,8 @@ import java.util.function.Supplier;
  * directly, because Micrometer's own timers would measure everything a second time.
  */
 final class NodeMeters {
+  static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
   /** The smallest bucket ends at 16 µs, the largest at 17 s. */
   private static final int FIRST_POWER = 14;
 
@@ -194,7 +196,7 @@ final class NodeMeters {
   }
 
   String scrape() {
-    return registry.scrape(MetricsText.CONTENT_TYPE);
+    return registry.scrape(CONTENT_TYPE);
   }
 
   private void group(int id, GroupMetrics of) {

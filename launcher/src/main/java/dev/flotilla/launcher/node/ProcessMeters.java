@@ -30,7 +30,7 @@ public final class ProcessMeters implements MeterBinder {
   }
 
   static String scrape() {
-    return Shared.REGISTRY.scrape(MetricsText.CONTENT_TYPE);
+    return Shared.REGISTRY.scrape(NodeMeters.CONTENT_TYPE);
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
@@ -336,8 +337,29 @@ class NodeHttpTest {
     assertThat(metrics.body().lines())
         .contains(
             "# TYPE flotilla_raft_term gauge",
-            "flotilla_raft_term{node=\"n1\",group=\"g1\"} 7",
+            "flotilla_raft_term{group=\"g1\",node=\"n1\"} 7.0",
             "flotilla_wal_fsync_duration_seconds_count{node=\"n1\"} 3");
+  }
+
+  @Test
+  void metricsOfPeersEndWithTheLeadership() throws Exception {
+    ReplicaStatus follower = node.replica;
+    node.replica =
+        follower.toBuilder()
+            .setRole(Role.ROLE_LEADER)
+            .setElections(3)
+            .addPeers(PeerProgress.newBuilder().setNode(2).setMatchIndex(90))
+            .build();
+    assertThat(send("GET", "/metrics").body().lines())
+        .contains(
+            "# TYPE flotilla_build_info gauge",
+            "# TYPE flotilla_raft_elections_total counter",
+            "flotilla_raft_elections_total{group=\"g1\",node=\"n1\"} 3.0",
+            "flotilla_raft_peer_lag_entries{group=\"g1\",node=\"n1\",peer=\"n2\"} 11.0");
+    node.replica = follower;
+    assertThat(send("GET", "/metrics").body())
+        .contains("flotilla_raft_term")
+        .doesNotContain("flotilla_raft_peer_");
   }
 
   @Test
