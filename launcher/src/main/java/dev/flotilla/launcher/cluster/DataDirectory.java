@@ -120,6 +120,13 @@ public final class DataDirectory {
         });
   }
 
+  /** What {@link #prepare} would return for an empty directory. Writes nothing. */
+  public ClusterConfig preview(LocalLayout layout, boolean secure, Overrides overrides) {
+    ClusterConfig config = layout.config(newClusterId(), path);
+    String text = ClusterYaml.write(secure ? withTls(config) : config);
+    return ClusterYaml.parse(CONFIG_NAME, text, path, overrides);
+  }
+
   private ClusterConfig withTls(ClusterConfig config) {
     ClusterConfig.Security before = config.security();
     ClusterConfig.Tls tls = ClusterConfig.Tls.in(path.resolve(ClusterConfig.Tls.DIRECTORY));

@@ -154,7 +154,7 @@ public final class StartCommand implements Callable<Integer> {
     if (up.fresh()) {
       // Delete the data here: the new process would delete its own output file.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
-        if (UpCommand.clear(directory) && !output.json()) {
+        if (UpCommand.clearFor(up, directory) && !output.json()) {
           terminal.line("Deleted the data in " + directory.path());
         }
       }

@@ -94,16 +94,13 @@ public final class UpCommand implements Callable<Integer> {
   private int run(LocalLayout layout, DataDirectory directory, Overrides overrides, long startNanos)
       throws IOException, InterruptedException {
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
-    if (options.fresh() && clear(directory)) {
+    if (options.fresh() && clearFor(options, directory)) {
       String deleted = "Deleted the data in " + directory.path();
       output.print(terminal, Json.object("message", deleted), deleted);
     }
     ClusterConfig wanted = directory.prepare(layout, options.secure(), overrides);
     String etcdProblem = etcdProblem(wanted);
-    ClusterConfig config =
-        etcdProblem == null ? wanted : wanted.with(wanted.balancer().withEtcd(null));
-    Preflight.requireProtected(config);
-    Preflight.requireFreePorts(config);
+    ClusterConfig config = checked(wanted, etcdProblem);
     CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
     Preflight.requireDiskSpace(directory.path());
     StopSignals signals =
@@ -134,6 +131,19 @@ public final class UpCommand implements Callable<Integer> {
       cluster.stop(STOP_BUDGET);
       throw e;
     }
+  }
+
+  /**
+   * The configuration to start with.
+   *
+   * @throws CommandFailure when an address is unprotected or taken
+   */
+  private static ClusterConfig checked(ClusterConfig wanted, @Nullable String etcdProblem) {
+    ClusterConfig config =
+        etcdProblem == null ? wanted : wanted.with(wanted.balancer().withEtcd(null));
+    Preflight.requireProtected(config);
+    Preflight.requireFreePorts(config);
+    return config;
   }
 
   /**
@@ -199,6 +209,13 @@ public final class UpCommand implements Callable<Integer> {
             Path.of(script));
     cluster.start();
     return cluster;
+  }
+
+  /** Like {@link #clear}, but first checks the options of the new cluster. */
+  static boolean clearFor(UpOptions options, DataDirectory directory) throws IOException {
+    ClusterConfig next = directory.preview(options.layout(), options.secure(), options.overrides());
+    checked(next, etcdProblem(next));
+    return clear(directory);
   }
 
   /** Deletes the data; returns whether there was any. The caller holds the directory's lock. */

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.config.LocalLayout;
+import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.launcher.data.FakeBalancer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -182,6 +185,16 @@ class StartCommandTest {
     launcher.write(directory, balancer.address());
     assertThat(start(this::comesUp, launcher.locks(), "--fresh")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("Stop it first: flotilla stop");
+    assertThat(started).isEmpty();
+  }
+
+  @Test
+  void freshChecksTheSettingsBeforeItDeletesAnything() throws Exception {
+    DataDirectory data = new DataDirectory(directory);
+    data.prepare(new LocalLayout(FreePorts.base(), 1, 1), Overrides.none());
+    assertThat(start(this::comesUp, RunningLauncher::lockHolder, "--fresh", "--set", "nothing=1"))
+        .isEqualTo(ExitCode.BAD_CONFIGURATION);
+    assertThat(data.configFile()).exists();
     assertThat(started).isEmpty();
   }
 

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,5 +37,29 @@ class UpCommandTest {
     assertThat(data).doesNotExist();
     assertThat(directory.prepare(layout, Overrides.none()).clusterId())
         .isNotEqualTo(config.clusterId());
+  }
+
+  @Test
+  void freshChecksTheSettingsBeforeItDeletesAnything(@TempDir Path folder) throws Exception {
+    DataDirectory directory = new DataDirectory(folder);
+    int port = FreePorts.base();
+    ClusterConfig config = directory.prepare(new LocalLayout(port, 1, 1), Overrides.none());
+    Path data = Files.createDirectories(config.node(1).directory());
+    String stored = Files.readString(directory.configFile());
+    Map<String, String> errors =
+        Map.ofEntries(
+            Map.entry("timings.nothing=1", "no such key"),
+            Map.entry("timings.heartbeat=soon", "timings.heartbeat"),
+            Map.entry("nodes.n1.http.listen=0.0.0.0:" + (port + 1), "in plain text"));
+
+    errors.forEach((set, error) -> {
+      CommandRun run = new CommandRun();
+      assertThat(
+              run.run("up", "--fresh", "--data-dir=" + folder, "--base-port=" + port, "--set", set))
+          .isEqualTo(ExitCode.BAD_CONFIGURATION);
+      assertThat(run.err()).contains(error);
+      assertThat(data).exists();
+      assertThat(directory.configFile()).hasContent(stored);
+    });
   }
 }
