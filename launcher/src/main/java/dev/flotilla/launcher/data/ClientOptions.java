@@ -15,9 +15,11 @@ import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.tls.CertificateFiles;
+import io.netty.handler.ssl.SslContext;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -77,6 +79,11 @@ public final class ClientOptions {
               : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
     }
+  }
+
+  /** TLS for a gRPC port of the balancer; null = use the system's trust store. */
+  @Nullable SslContext grpcContext() {
+    return tls.grpcContext(balancer().certificates());
   }
 
   void warnOfUnusedToken(Terminal terminal) {

@@ -10,6 +10,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -127,8 +128,11 @@ public final class ImportCommand implements Callable<Integer> {
       throw CommandFailure.usage("--etcd takes neither a file nor --if-absent.", "");
     }
     options.warnOfUnusedToken(terminal);
-    ManagedChannel source = channel(from.url);
-    ManagedChannel target = channel(target(from));
+    URI to = ClusterOption.parse(target(from));
+    SslContext tls = usesTls(to) ? options.grpcContext() : null;
+    // --ca and --cert belong to this cluster, so the source does not get them.
+    ManagedChannel source = channel(ClusterOption.parse(from.url), null);
+    ManagedChannel target = channel(to, tls);
     try {
       copy(from, new EtcdCopy(source, target, from.prefix));
       return ExitCode.DONE;
@@ -197,20 +201,27 @@ public final class ImportCommand implements Callable<Integer> {
     }
     Optional<URI> balancer = options.cluster().balancer();
     if (balancer.isPresent()) {
-      return balancer.get().getHost() + ":" + PORT;
+      return balancer.get().getScheme() + "://" + balancer.get().getHost() + ":" + PORT;
     }
-    ClusterConfig.Endpoint ours = options.cluster().config().balancer().etcd();
+    ClusterConfig config = options.cluster().config();
+    ClusterConfig.Endpoint ours = config.balancer().etcd();
     if (ours == null) {
       throw CommandFailure.failed("This cluster has no port for etcd's clients.", "");
     }
-    return ours.advertise().toString();
+    return config.scheme() + ours.advertise();
   }
 
-  private static ManagedChannel channel(String url) {
-    URI uri = ClusterOption.parse(url);
+  private static boolean usesTls(URI uri) {
+    return "https".equals(uri.getScheme());
+  }
+
+  private static ManagedChannel channel(URI uri, @Nullable SslContext tls) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(uri.getHost(), uri.getPort() < 0 ? PORT : uri.getPort())
             .maxInboundMessageSize(MAX_MESSAGE_BYTES);
-    return (uri.getScheme().equals("https") ? builder : builder.usePlaintext()).build();
+    if (tls != null) {
+      builder.sslContext(tls);
+    }
+    return (usesTls(uri) ? builder : builder.usePlaintext()).build();
   }
 }

@@ -3,6 +3,8 @@ package dev.flotilla.launcher.options;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -76,8 +78,30 @@ public final class TlsOptions {
       Path authorities = given(file);
       return authorities == null ? null : trusting(authorities);
     }
+    return load(files.get()).sslContext();
+  }
+
+  /** Like {@link #context}, for a gRPC channel. */
+  @SuppressWarnings("resource") // watches the files until the command exits
+  public @Nullable SslContext grpcContext(Optional<CertificateFiles> defaults) {
+    Optional<CertificateFiles> files = files(defaults);
+    if (files.isPresent()) {
+      return load(files.get()).forClient();
+    }
+    Path authorities = given(file);
+    if (authorities == null) {
+      return null;
+    }
     try {
-      return Credentials.load(files.get()).sslContext();
+      return GrpcSslContexts.forClient().trustManager(authorities.toFile()).build();
+    } catch (IOException | IllegalArgumentException e) {
+      throw unusable(authorities, e.toString());
+    }
+  }
+
+  private static Credentials load(CertificateFiles files) {
+    try {
+      return Credentials.load(files);
     } catch (IOException e) {
       throw CommandFailure.failed(
           "There is no usable certificate: " + e.getMessage() + ".",

@@ -1,0 +1,91 @@
+package dev.flotilla.launcher.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateNames;
+import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.launcher.config.LocalLayout;
+import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.launcher.config.ProcessCredentials;
+import dev.flotilla.proto.etcd.v3.KVGrpc;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.proto.mvcc.v1.TxnResponse;
+import dev.flotilla.tls.CertificateFiles;
+import dev.flotilla.tls.Credentials;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code import --etcd} from a plain source to a port that requires a certificate. */
+class ImportTlsTest {
+  /** Holds one key and counts writes. */
+  private static final class OneKeyStore extends KVGrpc.KVImplBase {
+    final AtomicInteger writes = new AtomicInteger();
+
+    @Override
+    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
+      KeyValue key = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+      reply.onNext(RangeResponse.newBuilder().addKvs(key).build());
+      reply.onCompleted();
+    }
+
+    @Override
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
+      writes.incrementAndGet();
+      reply.onNext(TxnResponse.newBuilder().setSucceeded(true).build());
+      reply.onCompleted();
+    }
+  }
+
+  @Test
+  void theCertificateComesFromTheOptionsOrTheDataDirectory(@TempDir Path folder) throws Exception {
+    ClusterConfig config =
+        new DataDirectory(folder)
+            .prepare(new LocalLayout(FreePorts.base(), 1, 1), true, Overrides.none());
+    CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
+    CertificateFiles admin = config.security().tls().files(ProcessCredentials.ADMIN);
+    int port = config.balancer().etcd().listen().port();
+    OneKeyStore store = new OneKeyStore();
+    try (Credentials own = ProcessCredentials.load(config, ProcessCredentials.BALANCER)) {
+      Server target = server(port).sslContext(own.forServer()).addService(store).build().start();
+      Server source = server(0).addService(new OneKeyStore()).build().start();
+      try {
+        String from = "--etcd=http://127.0.0.1:" + source.getPort();
+        String to = "--to=https://127.0.0.1:" + port;
+        String ca = "--ca=" + admin.authorities();
+        expect(ExitCode.DONE, "import", "--once", from, to, ca, "--cert=" + admin.certificate());
+        expect(ExitCode.DONE, "import", "--once", from, "--cluster=" + folder);
+        expect(ExitCode.FAILED, "import", "--once", from, to, ca);
+        assertThat(store.writes).hasValue(2);
+      } finally {
+        source.shutdownNow();
+        target.shutdownNow();
+      }
+    }
+  }
+
+  private static NettyServerBuilder server(int port) {
+    return NettyServerBuilder.forAddress(
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+  }
+
+  private static void expect(int exitCode, String... arguments) {
+    CommandRun run = new CommandRun();
+    assertThat(run.run(arguments)).as("%s", run.err()).isEqualTo(exitCode);
+  }
+}
