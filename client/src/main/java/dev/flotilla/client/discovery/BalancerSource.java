@@ -42,11 +42,19 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
                       .firstValue("Content-Type")
                       .filter(CONTENT_TYPE::equals)
                       .isPresent();
-          return ours
-              ? read(response.body())
-              : failed("this is not a Flotilla balancer (HTTP " + response.statusCode() + ")");
+          return ours ? read(response.body()) : failed(reason(response.statusCode()));
         })
         .thenCompose(answer -> answer);
+  }
+
+  private static String reason(int status) {
+    String reason =
+        switch (status) {
+          case 401 -> "it requires a login; connect with TLS and a client certificate";
+          case 403 -> "it denies access";
+          default -> "this is not a Flotilla balancer";
+        };
+    return reason + " (HTTP " + status + ")";
   }
 
   private static CompletableFuture<ClusterLayout> read(byte[] body) {

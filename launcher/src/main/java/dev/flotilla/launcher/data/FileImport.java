@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
@@ -13,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.JsonNode;
@@ -27,7 +27,7 @@ final class FileImport {
   /** Limits memory. A larger value is sent alone. */
   private static final long MAX_BYTES = 8 << 20;
 
-  private final FlotillaClient client;
+  private final Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll;
   private final boolean keepsExisting;
   private final List<Request<WriteResult>> batch = new ArrayList<>();
   private final List<Integer> lines = new ArrayList<>();
@@ -40,8 +40,8 @@ final class FileImport {
   /**
    * @param keepsExisting whether keys that exist are left as they are
    */
-  FileImport(FlotillaClient client, boolean keepsExisting) {
-    this.client = client;
+  FileImport(Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll, boolean keepsExisting) {
+    this.executeAll = executeAll;
     this.keepsExisting = keepsExisting;
   }
 
@@ -101,7 +101,7 @@ final class FileImport {
   }
 
   private void flush() {
-    List<Outcome<WriteResult>> outcomes = client.executeAll(batch);
+    List<Outcome<WriteResult>> outcomes = executeAll.apply(batch);
     for (int i = 0; i < outcomes.size(); i++) {
       switch (outcomes.get(i)) {
         case Outcome.Applied<WriteResult> _ -> written++;
@@ -109,8 +109,9 @@ final class FileImport {
             when rejected.reason() == Outcome.Reason.CONDITION ->
             kept++;
         case Outcome.NotApplied<WriteResult> rejected ->
-            throw failed(lines.get(i), rejected.message());
-        case Outcome.Unknown<WriteResult> unknown -> throw failed(lines.get(i), unknown.message());
+            throw failed(lines.get(i), "was not written", rejected.message());
+        case Outcome.Unknown<WriteResult> unknown ->
+            throw failed(lines.get(i), "may or may not have been written", unknown.message());
       }
     }
     batch.clear();
@@ -119,9 +120,9 @@ final class FileImport {
     bytes = 0;
   }
 
-  private CommandFailure failed(int line, String message) {
+  private CommandFailure failed(int line, String outcome, String message) {
     return CommandFailure.failed(
-        "The key of line %d was not written: %s.".formatted(line, message),
+        "The key of line %d %s: %s.".formatted(line, outcome, message),
         "All lines before %d are written. The same command may run again.".formatted(lines.get(0)));
   }
 }

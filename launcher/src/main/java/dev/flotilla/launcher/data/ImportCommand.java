@@ -110,7 +110,7 @@ public final class ImportCommand implements Callable<Integer> {
   private int readFile() throws IOException {
     try (InputStream in = ValueInput.open(file, ValueInput::standardInput);
         FlotillaClient client = options.connect(terminal)) {
-      FileImport.Counts keys = new FileImport(client, ifAbsent).read(in);
+      FileImport.Counts keys = new FileImport(client::executeAll, ifAbsent).read(in);
       options.print(
           terminal,
           keys,
