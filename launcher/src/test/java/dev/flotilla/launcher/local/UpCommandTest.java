@@ -50,7 +50,7 @@ class UpCommandTest {
         Map.ofEntries(
             Map.entry("timings.nothing=1", "no such key"),
             Map.entry("timings.heartbeat=soon", "timings.heartbeat"),
-            Map.entry("nodes.n1.http.listen=0.0.0.0:" + (port + 1), "in plain text"));
+            Map.entry("nodes.n1.http.listen=192.0.2.1:" + (port + 1), "in plain text"));
 
     errors.forEach((set, error) -> {
       CommandRun run = new CommandRun();
