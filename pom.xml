@@ -175,7 +175,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Spring Boot serves the HTTP front door, and its BOM also chooses Micrometer, SLF4J, Logback,
+      <!-- Spring Boot serves the HTTP API, and its BOM also chooses Micrometer, SLF4J, Logback,
            Caffeine, JSpecify, SnakeYAML, AssertJ and Awaitility, so that one tested set is used throughout. -->
       <dependency>
         <groupId>org.springframework.boot</groupId>

@@ -48,7 +48,7 @@
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
     </dependency>
-    <!-- Tests talk to a node's real door as clients do. -->
+    <!-- Tests talk to a node's real port as clients do. -->
     <dependency>
       <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-client</artifactId>

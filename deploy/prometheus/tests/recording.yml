@@ -145,7 +145,7 @@ tests:
           - labels: '{op="put"}'
             value: 0.0955
 
-  - name: elections, commits and proposals of a group, whoever leads
+  - name: elections, commits and proposals of a group, under any leader
     interval: 15s
     input_series:
       - series: flotilla_raft_elections_total{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}

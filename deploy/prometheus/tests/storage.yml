@@ -70,7 +70,7 @@ tests:
                 One in a hundred fsyncs of n1 takes 255ms or longer. Every write waits for one.
               runbook_url: docs/runbook.md#flotillaslowfsync
 
-  - name: one commit in ten takes half a second, on whoever leads
+  - name: one commit in ten takes half a second, on the current leader
     interval: 15s
     input_series:
       # n1 leads for five minutes, then n2.

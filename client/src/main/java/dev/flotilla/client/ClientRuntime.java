@@ -11,7 +11,7 @@ import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.KeyWalk;
+import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
@@ -57,7 +57,7 @@ final class ClientRuntime implements AutoCloseable {
   private final ThreadTimer timer;
   private final GrpcConnections connections;
   private final Router router;
-  private final KeyWalk walk;
+  private final MergingScan walk;
   private final ValueReader values;
   private final Optional<MetaFollower> layout;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
@@ -95,7 +95,7 @@ final class ClientRuntime implements AutoCloseable {
             isPresent("io.micrometer.core.instrument.Metrics")
                 ? ClientMeters.global()
                 : RouterEvents.NONE);
-    this.walk = new KeyWalk(router, System::nanoTime);
+    this.walk = new MergingScan(router, System::nanoTime);
     this.values = new ValueReader(router, System::nanoTime);
     this.keyspaces =
         layout.groups().stream()
@@ -173,7 +173,7 @@ final class ClientRuntime implements AutoCloseable {
     CompletableFuture<KvAnswer> answer =
         switch (request) {
           case KvRequest.Scan scan -> walk.page(scan, options);
-          case KvRequest.Get get -> values.read(get, options, ValueReader.Room.UNLIMITED);
+          case KvRequest.Get get -> values.read(get, options, ValueReader.MemoryQuota.UNLIMITED);
           default -> router.execute(request, options);
         };
     return untilClosed(request.command(), answer, answer::complete);

@@ -62,7 +62,7 @@ final class CommandExecutor {
   }
 
   /** Deletes free disk space, and so do ticks, which remove expired keys. */
-  static boolean freesRoom(byte[] bytes) {
+  static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null && (command.hasDelete() || command.hasTick());
   }

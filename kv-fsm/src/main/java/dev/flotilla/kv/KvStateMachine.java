@@ -65,8 +65,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
-  public boolean freesRoom(byte[] command) {
-    return CommandExecutor.freesRoom(command);
+  public boolean freesSpace(byte[] command) {
+    return CommandExecutor.freesSpace(command);
   }
 
   @Override

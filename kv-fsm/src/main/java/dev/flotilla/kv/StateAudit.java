@@ -15,7 +15,7 @@ import dev.flotilla.kv.state.StateDigest;
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];
 
-  public boolean indexesFit() {
+  public boolean indexesMatch() {
     return indexed == expected;
   }
 

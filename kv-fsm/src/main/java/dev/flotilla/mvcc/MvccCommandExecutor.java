@@ -43,7 +43,7 @@ final class MvccCommandExecutor {
    * Whether a command is accepted while the disk is nearly full. Deletes and compaction free space.
    * Renewals are accepted so that no lease expires early.
    */
-  static boolean freesRoom(byte[] bytes) {
+  static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null
         && switch (command.getOpCase()) {

@@ -79,8 +79,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   @Override
-  public boolean freesRoom(byte[] command) {
-    return MvccCommandExecutor.freesRoom(command);
+  public boolean freesSpace(byte[] command) {
+    return MvccCommandExecutor.freesSpace(command);
   }
 
   @Override

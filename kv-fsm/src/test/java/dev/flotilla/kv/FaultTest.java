@@ -12,7 +12,7 @@ import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.HexFormat;
 import java.util.List;
@@ -72,7 +72,7 @@ class FaultTest {
       engine.withoutRoom = random.nextInt(3) == 0;
       if (engine.withoutRoom) {
         KvStats stats = machine.stats();
-        assertThatThrownBy(() -> machine.apply(page)).isInstanceOf(NoRoomException.class);
+        assertThatThrownBy(() -> machine.apply(page)).isInstanceOf(NoSpaceException.class);
         assertThat(machine.stats()).isEqualTo(stats);
         refused++;
       } else {
@@ -96,7 +96,7 @@ class FaultTest {
     machine.checkpoint("snapshot");
     machine.apply(List.of(entry(2, put("k", "v").toByteArray())));
     engine.withoutRoom = true;
-    assertThatThrownBy(() -> machine.install("snapshot")).isInstanceOf(NoRoomException.class);
+    assertThatThrownBy(() -> machine.install("snapshot")).isInstanceOf(NoSpaceException.class);
     assertThat(machine.applied()).isEqualTo(new AppliedPosition(2, 1));
     engine.withoutRoom = false;
     machine.install("snapshot");
@@ -180,7 +180,7 @@ class FaultTest {
 
     private void requireRoom() {
       if (withoutRoom) {
-        throw new NoRoomException("no room", new DiskFullException("no space left on device"));
+        throw new NoSpaceException("no room", new DiskFullException("no space left on device"));
       }
     }
 

@@ -41,11 +41,11 @@ class PutGetDeleteTest {
 
   @Test
   void deletesAndTimeFreeRoom() {
-    assertThat(replica.machine.freesRoom(delete("k").toByteArray())).isTrue();
-    assertThat(replica.machine.freesRoom(Commands.tick().toByteArray())).isTrue();
-    assertThat(replica.machine.freesRoom(put("k", "").toByteArray())).isFalse();
-    assertThat(replica.machine.freesRoom(Commands.add("k", 1).toByteArray())).isFalse();
-    assertThat(replica.machine.freesRoom(new byte[] {1})).isFalse();
+    assertThat(replica.machine.freesSpace(delete("k").toByteArray())).isTrue();
+    assertThat(replica.machine.freesSpace(Commands.tick().toByteArray())).isTrue();
+    assertThat(replica.machine.freesSpace(put("k", "").toByteArray())).isFalse();
+    assertThat(replica.machine.freesSpace(Commands.add("k", 1).toByteArray())).isFalse();
+    assertThat(replica.machine.freesSpace(new byte[] {1})).isFalse();
   }
 
   @Test

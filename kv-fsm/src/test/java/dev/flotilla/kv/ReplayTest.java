@@ -116,7 +116,7 @@ class ReplayTest {
     assertThat(audit.stateHash()).isEqualTo(machine.stateHash());
     assertThat(audit.keys()).isEqualTo(machine.stats().keys());
     assertThat(audit.keyBytes()).isEqualTo(machine.stats().keyBytes());
-    assertThat(audit.indexesFit()).isTrue();
+    assertThat(audit.indexesMatch()).isTrue();
     return List.of(machine.stats(), audit);
   }
 }

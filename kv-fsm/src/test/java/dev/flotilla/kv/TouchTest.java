@@ -38,7 +38,7 @@ class TouchTest {
     assertThat(replica.get("k").getRevision()).isEqualTo(revision);
     replica.tickAfter(100);
     assertThat(replica.get("k").getStatus()).isEqualTo(Status.STATUS_NOT_FOUND);
-    assertThat(replica.machine.audit().indexesFit()).isTrue();
+    assertThat(replica.machine.audit().indexesMatch()).isTrue();
   }
 
   @Test

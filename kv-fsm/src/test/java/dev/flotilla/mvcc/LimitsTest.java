@@ -185,13 +185,13 @@ class LimitsTest {
             MvccRequests.compact(5),
             MvccRequests.revoke(7),
             MvccRequests.renew(7))) {
-      assertThat(store.machine.freesRoom(command.toByteArray())).as("%s", command).isTrue();
+      assertThat(store.machine.freesSpace(command.toByteArray())).as("%s", command).isTrue();
     }
     for (Command command :
         List.of(
             MvccRequests.txn(MvccRequests.deleteAll(), MvccRequests.put("k", "v")),
             MvccRequests.grant(7, 5))) {
-      assertThat(store.machine.freesRoom(command.toByteArray())).as("%s", command).isFalse();
+      assertThat(store.machine.freesSpace(command.toByteArray())).as("%s", command).isFalse();
     }
   }
 

@@ -26,7 +26,7 @@ public final class GroupMetrics {
   public final AtomicLong compactions = new AtomicLong();
 
   /** Whether committed entries wait for disk space. */
-  public final AtomicBoolean waitsForRoom = new AtomicBoolean();
+  public final AtomicBoolean waitsForSpace = new AtomicBoolean();
 
   public final DurationStat commit = new DurationStat();
 

@@ -28,7 +28,7 @@ public final class NodeEvents {
     this.number = clock.wallMillis() * NUMBERS_PER_MILLI;
   }
 
-  public void tell(EventKind kind, String text) {
+  public void publish(EventKind kind, String text) {
     add(NodeEvent.newBuilder().setKind(kind).setText(text));
   }
 

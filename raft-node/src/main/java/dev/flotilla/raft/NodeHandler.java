@@ -38,7 +38,7 @@ public interface NodeHandler {
 
   /**
    * Marks this node's groups as new, so that the next start bootstraps them; see {@link
-   * RaftNode#toldToBegin}.
+   * RaftNode#bootstrapRequested}.
    *
    * @return false if no replica is waiting to be bootstrapped
    */

@@ -171,8 +171,8 @@ public final class RaftNode implements AutoCloseable {
    * Completes when {@link NodeHandler#begin} has marked the groups as new. Close and restart the
    * node to bootstrap them.
    */
-  public CompletableFuture<Void> toldToBegin() {
-    return runtime.toldToBegin();
+  public CompletableFuture<Void> bootstrapRequested() {
+    return runtime.bootstrapRequested();
   }
 
   public NodeEvents events() {

@@ -25,15 +25,15 @@ final class NodeEventsTest {
             }
           });
 
-  private void tell(String text) {
-    events.tell(EventKind.EVENT_KIND_STARTED, text);
+  private void publish(String text) {
+    events.publish(EventKind.EVENT_KIND_STARTED, text);
   }
 
   @Test
   void eventsAreNumberedAndThoseSeenAreNotGivenAgain() {
-    tell("one");
+    publish("one");
     wallMillis = 2_000;
-    tell("two");
+    publish("two");
     List<NodeEvent> all = events.after(0);
     assertThat(all).extracting(NodeEvent::getText).containsExactly("one", "two");
     assertThat(all).extracting(NodeEvent::getAtMillis).containsExactly(1_000L, 2_000L);
@@ -45,7 +45,7 @@ final class NodeEventsTest {
 
   @Test
   void aLaterLifeOfTheNodeGoesOnWithHigherNumbers() {
-    tell("before");
+    publish("before");
     long last = events.after(0).getLast().getNumber();
     NodeEvents later =
         new NodeEvents(
@@ -60,14 +60,14 @@ final class NodeEventsTest {
                 return 1_001;
               }
             });
-    later.tell(EventKind.EVENT_KIND_STARTED, "after");
+    later.publish(EventKind.EVENT_KIND_STARTED, "after");
     assertThat(later.after(last)).hasSize(1);
   }
 
   @Test
   void theOldestAreForgotten() {
     for (int i = 0; i < NodeEvents.KEPT + 10; i++) {
-      tell("event " + i);
+      publish("event " + i);
     }
     assertThat(events.after(0)).hasSize(NodeEvents.KEPT);
     assertThat(events.after(0).getFirst().getText()).isEqualTo("event 10");
@@ -75,10 +75,10 @@ final class NodeEventsTest {
 
   @Test
   void aFollowerHearsOfWhatHappenedBeforeAndOfWhatFollows() {
-    tell("before");
+    publish("before");
     List<String> heard = new ArrayList<>();
     events.follow(event -> heard.add(event.getText()));
-    tell("after");
+    publish("after");
     assertThat(heard).containsExactly("before", "after");
   }
 }

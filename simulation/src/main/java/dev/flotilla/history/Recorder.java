@@ -52,7 +52,7 @@ public final class Recorder {
   }
 
   /** How many more operations the key allows. Clients switch keys before this reaches 0. */
-  public synchronized int room(String key) {
+  public synchronized int remainingCapacity(String key) {
     return bounds.maxOperationsPerKey() - operationsOf.getOrDefault(key, 0);
   }
 
@@ -102,7 +102,7 @@ public final class Recorder {
         if (pending != null) {
           throw new IllegalStateException("process " + process + " is still busy");
         }
-        if (room(key) <= 0) {
+        if (remainingCapacity(key) <= 0) {
           throw new IllegalStateException("no room for more operations on " + key);
         }
         operationsOf.merge(key, 1, Integer::sum);

@@ -27,7 +27,7 @@ final class ConvergenceCheck {
     return missing(true).isEmpty();
   }
 
-  String whatIsMissing() {
+  String describeMissing() {
     return String.join("; ", missing(false));
   }
 

@@ -138,7 +138,7 @@ public final class Simulation {
     workload.stop();
     while (world.violation() == null && !convergence.isComplete()) {
       if (time.nowNanos() > healed + RECOVERY_NANOS) {
-        throw new Violation("everything recovers in time", convergence.whatIsMissing());
+        throw new Violation("everything recovers in time", convergence.describeMissing());
       }
       runUntil(time.nowNanos() + POLL_NANOS);
     }
@@ -149,7 +149,7 @@ public final class Simulation {
       if (!workload.isFinalReadComplete()) {
         throw new Violation(
             "everything can be read after recovery",
-            workload.finalReadProgress() + "; " + convergence.whatIsMissing());
+            workload.finalReadProgress() + "; " + convergence.describeMissing());
       }
       if (convergence.terms() != terms) {
         throw new Violation(

@@ -1,19 +1,19 @@
 package dev.flotilla.history;
 
-import static dev.flotilla.history.Told.absent;
-import static dev.flotilla.history.Told.create;
-import static dev.flotilla.history.Told.created;
-import static dev.flotilla.history.Told.delete;
-import static dev.flotilla.history.Told.deleteAt;
-import static dev.flotilla.history.Told.done;
-import static dev.flotilla.history.Told.failed;
-import static dev.flotilla.history.Told.found;
-import static dev.flotilla.history.Told.get;
-import static dev.flotilla.history.Told.listed;
-import static dev.flotilla.history.Told.put;
-import static dev.flotilla.history.Told.replaced;
-import static dev.flotilla.history.Told.swap;
-import static dev.flotilla.history.Told.update;
+import static dev.flotilla.history.HistoryBuilder.absent;
+import static dev.flotilla.history.HistoryBuilder.create;
+import static dev.flotilla.history.HistoryBuilder.created;
+import static dev.flotilla.history.HistoryBuilder.delete;
+import static dev.flotilla.history.HistoryBuilder.deleteAt;
+import static dev.flotilla.history.HistoryBuilder.done;
+import static dev.flotilla.history.HistoryBuilder.failed;
+import static dev.flotilla.history.HistoryBuilder.found;
+import static dev.flotilla.history.HistoryBuilder.get;
+import static dev.flotilla.history.HistoryBuilder.listed;
+import static dev.flotilla.history.HistoryBuilder.put;
+import static dev.flotilla.history.HistoryBuilder.replaced;
+import static dev.flotilla.history.HistoryBuilder.swap;
+import static dev.flotilla.history.HistoryBuilder.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
@@ -28,22 +28,22 @@ class CalibrationTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("legal")
-  void isLegal(String name, Told told) {
+  void isLegal(String name, HistoryBuilder told) {
     assertThat(checker.check(told.history())).isInstanceOf(Verdict.Linearizable.class);
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("illegal")
-  void isIllegal(String name, Told told) {
+  void isIllegal(String name, HistoryBuilder told) {
     assertThat(checker.check(told.history())).isInstanceOf(Verdict.Violation.class);
   }
 
-  private static Arguments row(String name, Told told) {
+  private static Arguments row(String name, HistoryBuilder told) {
     return Arguments.of(name, told);
   }
 
-  private static Told put1() {
-    return Told.nothing().ok(0, 10, put("a"), created(1));
+  private static HistoryBuilder put1() {
+    return HistoryBuilder.nothing().ok(0, 10, put("a"), created(1));
   }
 
   private static Action add(String element) {
@@ -72,17 +72,17 @@ class CalibrationTest {
 
   static Stream<Arguments> legal() {
     return Stream.of(
-        row("nothing happened", Told.nothing()),
+        row("nothing happened", HistoryBuilder.nothing()),
         row("a read of what was written", put1().ok(20, 30, get(), found("a", 1))),
         row(
             "increments add up, an open one perhaps",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, count(5), counted(1, false, 5))
                 .open(11, count(-2))
                 .ok(20, 30, count(1), counted(3, true, 4))
                 .ok(40, 50, count(-5), new Answer.TooLow(3, 4))
                 .ok(60, 70, get(), found("4", 3))),
-        row("a key nobody wrote is absent", Told.nothing().ok(0, 10, get(), absent())),
+        row("a key nobody wrote is absent", HistoryBuilder.nothing().ok(0, 10, get(), absent())),
         row(
             "a read during a write sees the old",
             put1().ok(20, 50, put("b"), replaced(2)).ok(30, 40, get(), found("a", 1))),
@@ -100,10 +100,10 @@ class CalibrationTest {
             put1().ok(10, 20, get(), absent())),
         row(
             "revisions skip what other keys of the slot took",
-            Told.nothing().ok(0, 10, put("a"), created(3)).ok(20, 30, put("b"), replaced(17))),
+            HistoryBuilder.nothing().ok(0, 10, put("a"), created(3)).ok(20, 30, put("b"), replaced(17))),
         row(
             "overlapping writes in the order of their revisions",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 100, put("a"), replaced(2))
                 .ok(1, 99, put("b"), created(1))
                 .ok(110, 120, get(), found("a", 2))),
@@ -118,17 +118,17 @@ class CalibrationTest {
             put1().ok(20, 40, swap(1, "b"), replaced(2)).ok(20, 40, swap(1, "c"), failed(2))),
         row(
             "create, and create again fails",
-            Told.nothing().ok(0, 10, create("a"), created(1)).ok(20, 30, create("b"), failed(1))),
+            HistoryBuilder.nothing().ok(0, 10, create("a"), created(1)).ok(20, 30, create("b"), failed(1))),
         row(
             "update needs something",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, update("a"), failed(0))
                 .ok(20, 30, put("b"), created(1))
                 .ok(40, 50, update("c"), replaced(2))),
         row(
             "a delete and then absence",
             put1().ok(20, 30, delete(), replaced(2)).ok(40, 50, get(), absent())),
-        row("a delete of nothing has no revision", Told.nothing().ok(0, 10, delete(), created(0))),
+        row("a delete of nothing has no revision", HistoryBuilder.nothing().ok(0, 10, delete(), created(0))),
         row(
             "a key created again after its delete",
             put1().ok(20, 30, delete(), replaced(2)).ok(40, 50, create("b"), created(3))),
@@ -164,41 +164,41 @@ class CalibrationTest {
             put1().open(20, delete()).ok(30, 40, get(), absent()).ok(50, 60, put("b"), created(3))),
         row(
             "an open write explains that the key existed",
-            Told.nothing().open(0, put("a")).ok(10, 20, put("b"), replaced(2))),
+            HistoryBuilder.nothing().open(0, put("a")).ok(10, 20, put("b"), replaced(2))),
         row(
             "a refused write is not there",
             put1().refused(20, 30, put("b")).ok(40, 50, get(), found("a", 1))),
         row("open reads say nothing", put1().open(20, get())),
         row(
             "a set with concurrent adds",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 30, add("a"), done())
                 .ok(0, 30, add("b"), done())
                 .ok(10, 20, members(), listed("b"))
                 .ok(40, 50, members(), listed("b", "a"))),
         row(
             "a set with an open add",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, add("a"), done())
                 .open(0, add("b"))
                 .ok(20, 30, members(), listed("a"))
                 .ok(40, 50, members(), listed("a", "b"))),
         row(
             "a list grows at its end",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, append("a"), done())
                 .ok(20, 30, append("b"), done())
                 .ok(40, 50, elements(), listed("a", "b"))),
         row(
             "a list with concurrent appends",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 30, append("a"), done())
                 .ok(0, 30, append("b"), done())
                 .ok(10, 20, elements(), listed("b"))
                 .ok(40, 50, elements(), listed("b", "a"))),
         row(
             "a list with an open append that came late",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .open(0, append("x"))
                 .ok(10, 20, append("a"), done())
                 .ok(30, 40, elements(), listed("a"))
@@ -212,15 +212,15 @@ class CalibrationTest {
             put1().ok(20, 30, put("b"), replaced(2)).ok(40, 50, get(), found("a", 1))),
         row(
             "an increment counts twice",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, count(5), counted(1, false, 5))
                 .ok(20, 30, get(), found("10", 2))),
         row(
             "an increment goes below its bound",
-            Told.nothing().ok(0, 10, count(-1), counted(1, false, -1))),
+            HistoryBuilder.nothing().ok(0, 10, count(-1), counted(1, false, -1))),
         row(
             "an increment is refused although it fits",
-            Told.nothing().ok(0, 10, count(1), new Answer.TooLow(0, 0))),
+            HistoryBuilder.nothing().ok(0, 10, count(1), new Answer.TooLow(0, 0))),
         row("an acknowledged write is lost", put1().ok(20, 30, get(), absent())),
         row("a value nobody wrote", put1().ok(20, 30, get(), found("z", 1))),
         row(
@@ -237,7 +237,7 @@ class CalibrationTest {
                 .ok(50, 60, get(), found("a", 1))),
         row(
             "a read sees the future",
-            Told.nothing().ok(0, 10, get(), found("a", 1)).ok(20, 30, put("a"), created(1))),
+            HistoryBuilder.nothing().ok(0, 10, get(), found("a", 1)).ok(20, 30, put("a"), created(1))),
         row(
             "a refused write is there",
             put1().refused(20, 30, put("b")).ok(40, 50, get(), found("b", 2))),
@@ -249,24 +249,24 @@ class CalibrationTest {
             put1().ok(20, 30, swap(1, "b"), replaced(2)).ok(40, 50, swap(1, "c"), replaced(3))),
         row(
             "two creates both win",
-            Told.nothing().ok(0, 10, create("a"), created(1)).ok(0, 10, create("b"), created(2))),
+            HistoryBuilder.nothing().ok(0, 10, create("a"), created(1)).ok(0, 10, create("b"), created(2))),
         row(
             "a compare-and-set fails although nothing else happened",
             put1().ok(20, 30, swap(1, "b"), failed(1))),
-        row("a create fails on an absent key", Told.nothing().ok(0, 10, create("a"), failed(0))),
+        row("a create fails on an absent key", HistoryBuilder.nothing().ok(0, 10, create("a"), failed(0))),
         row(
             "a failed condition shows a revision that was over",
             put1().ok(20, 30, put("b"), replaced(2)).ok(40, 50, swap(7, "c"), failed(1))),
         row(
             "revisions against the order of time",
-            Told.nothing().ok(0, 10, put("a"), created(5)).ok(20, 30, put("b"), replaced(4))),
+            HistoryBuilder.nothing().ok(0, 10, put("a"), created(5)).ok(20, 30, put("b"), replaced(4))),
         row(
             "one revision twice",
-            Told.nothing().ok(0, 10, put("a"), created(5)).ok(20, 30, put("b"), replaced(5))),
+            HistoryBuilder.nothing().ok(0, 10, put("a"), created(5)).ok(20, 30, put("b"), replaced(5))),
         row("a read shows a value under another revision", put1().ok(20, 30, get(), found("a", 2))),
         row(
             "two reads show one value under two revisions",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .open(0, put("a"))
                 .ok(10, 20, get(), found("a", 2))
                 .ok(30, 40, get(), found("a", 3))),
@@ -290,10 +290,10 @@ class CalibrationTest {
             "a deleted key is back",
             put1().ok(20, 30, delete(), replaced(2)).ok(40, 50, get(), found("a", 1))),
         row("a delete of something that finds nothing", put1().ok(20, 30, delete(), created(0))),
-        row("a delete finds what was never there", Told.nothing().ok(0, 10, delete(), replaced(1))),
+        row("a delete finds what was never there", HistoryBuilder.nothing().ok(0, 10, delete(), replaced(1))),
         row(
             "revisions start again after a delete",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, put("a"), created(8))
                 .ok(20, 30, delete(), replaced(9))
                 .ok(40, 50, put("b"), created(1))),
@@ -302,7 +302,7 @@ class CalibrationTest {
             put1().ok(20, 30, put("b"), created(2))),
         row(
             "a write says the key existed when it did not",
-            Told.nothing().ok(0, 10, put("a"), replaced(1))),
+            HistoryBuilder.nothing().ok(0, 10, put("a"), replaced(1))),
         row(
             "an open compare-and-set on a revision that was over",
             put1()
@@ -317,42 +317,42 @@ class CalibrationTest {
                 .ok(60, 70, get(), found("b", 4))),
         row(
             "a set loses an element",
-            Told.nothing().ok(0, 10, add("a"), done()).ok(20, 30, members(), listed())),
+            HistoryBuilder.nothing().ok(0, 10, add("a"), done()).ok(20, 30, members(), listed())),
         row(
             "a set shows an open element and then not",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .open(0, add("a"))
                 .ok(10, 20, members(), listed("a"))
                 .ok(30, 40, members(), listed())),
         row(
             "a set shows an element twice",
-            Told.nothing().ok(0, 10, add("a"), done()).ok(20, 30, members(), listed("a", "a"))),
+            HistoryBuilder.nothing().ok(0, 10, add("a"), done()).ok(20, 30, members(), listed("a", "a"))),
         row(
             "two readers of a set disagree on the order of two adds",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 50, add("a"), done())
                 .ok(0, 50, add("b"), done())
                 .ok(10, 20, members(), listed("a"))
                 .ok(10, 20, members(), listed("b"))),
         row(
             "a list has an element twice",
-            Told.nothing().ok(0, 10, append("a"), done()).ok(20, 30, elements(), listed("a", "a"))),
+            HistoryBuilder.nothing().ok(0, 10, append("a"), done()).ok(20, 30, elements(), listed("a", "a"))),
         row(
             "a list is not in the order of time",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, append("a"), done())
                 .ok(20, 30, append("b"), done())
                 .ok(40, 50, elements(), listed("b", "a"))),
         row(
             "a list changes its order",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 30, append("a"), done())
                 .ok(0, 30, append("b"), done())
                 .ok(40, 50, elements(), listed("a", "b"))
                 .ok(60, 70, elements(), listed("b", "a"))),
         row(
             "a list loses its end",
-            Told.nothing()
+            HistoryBuilder.nothing()
                 .ok(0, 10, append("a"), done())
                 .ok(20, 30, append("b"), done())
                 .ok(40, 50, elements(), listed("a"))));

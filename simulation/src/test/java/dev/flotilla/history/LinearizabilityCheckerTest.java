@@ -1,10 +1,10 @@
 package dev.flotilla.history;
 
-import static dev.flotilla.history.Told.created;
-import static dev.flotilla.history.Told.found;
-import static dev.flotilla.history.Told.get;
-import static dev.flotilla.history.Told.put;
-import static dev.flotilla.history.Told.replaced;
+import static dev.flotilla.history.HistoryBuilder.created;
+import static dev.flotilla.history.HistoryBuilder.found;
+import static dev.flotilla.history.HistoryBuilder.get;
+import static dev.flotilla.history.HistoryBuilder.put;
+import static dev.flotilla.history.HistoryBuilder.replaced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,7 +18,7 @@ class LinearizabilityCheckerTest {
 
   @Test
   void aViolationNamesTheAnswerThatCannotBeAndTheFewThatForbidIt() {
-    Told told = Told.nothing();
+    HistoryBuilder told = HistoryBuilder.nothing();
     for (int i = 1; i <= 50; i++) {
       Answer written = i == 1 ? created(1) : replaced(i);
       told.ok(20 * i, 20 * i + 9, put("v" + i), written);
@@ -47,7 +47,7 @@ class LinearizabilityCheckerTest {
       operations.add(
           new Operation(i, i, key, new Action.Add("x" + i), 0, Operation.NEVER, Completion.OPEN));
     }
-    Answer impossible = Told.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");
+    Answer impossible = HistoryBuilder.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");
     operations.add(
         new Operation(30, 30, key, new Action.Members(), 10, 20, new Completion.Ok(impossible)));
     return operations;
@@ -74,7 +74,7 @@ class LinearizabilityCheckerTest {
 
   @Test
   void openWritesThatNobodySawCostNoSearch() {
-    Told told = Told.nothing();
+    HistoryBuilder told = HistoryBuilder.nothing();
     for (int i = 1; i <= 60; i++) {
       told.open(30 * i, put("lost" + i));
       told.ok(30 * i + 10, 30 * i + 15, put("v" + i), i == 1 ? created(1) : replaced(3 * i));
@@ -87,8 +87,8 @@ class LinearizabilityCheckerTest {
 
   @Test
   void theSameHistoryAlwaysGetsTheSameVerdict() {
-    Told told =
-        Told.nothing()
+    HistoryBuilder told =
+        HistoryBuilder.nothing()
             .ok(0, 10, put("a"), created(1))
             .open(5, put("b"))
             .ok(20, 30, get(), found("a", 1));
@@ -104,14 +104,14 @@ class LinearizabilityCheckerTest {
     assertThatThrownBy(() -> new History(List.of(first, second)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("two things at once");
-    Told twice = Told.nothing().open(0, put("a")).ok(5, 6, put("a"), created(1));
+    HistoryBuilder twice = HistoryBuilder.nothing().open(0, put("a")).ok(5, 6, put("a"), created(1));
     assertThatThrownBy(twice::history)
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("twice");
-    Told mixed =
-        Told.nothing()
+    HistoryBuilder mixed =
+        HistoryBuilder.nothing()
             .ok(0, 1, put("a"), created(1))
-            .ok(2, 3, new Action.Members(), Told.listed("a"));
+            .ok(2, 3, new Action.Members(), HistoryBuilder.listed("a"));
     assertThatThrownBy(() -> CHECKER.check(mixed.history()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("does not belong to this kind of object");

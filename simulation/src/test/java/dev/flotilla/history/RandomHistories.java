@@ -96,7 +96,7 @@ final class RandomHistories {
           new Operation(
               plan.id(),
               plan.process(),
-              Told.KEY,
+              HistoryBuilder.KEY,
               action,
               plan.call(),
               plan.open() ? Operation.NEVER : plan.end(),

@@ -1,8 +1,8 @@
 package dev.flotilla.history;
 
-import static dev.flotilla.history.Told.created;
-import static dev.flotilla.history.Told.get;
-import static dev.flotilla.history.Told.put;
+import static dev.flotilla.history.HistoryBuilder.created;
+import static dev.flotilla.history.HistoryBuilder.get;
+import static dev.flotilla.history.HistoryBuilder.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,7 +78,7 @@ class RecorderTest {
     for (int i = 0; i < 5; i++) {
       worker.begin("k", put("v" + i)).refused();
     }
-    assertThat(recorder.room("k")).isZero();
+    assertThat(recorder.remainingCapacity("k")).isZero();
     assertThatThrownBy(() -> worker.begin("k", get())).hasMessageContaining("no room");
     for (int i = 0; i < 7; i++) {
       recorder.worker();

@@ -1,6 +1,6 @@
 package dev.flotilla.bench.compare;
 
-import dev.flotilla.bench.compare.SystemUnderTest.Shape;
+import dev.flotilla.bench.compare.SystemUnderTest.ClientType;
 import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Measured;
 import dev.flotilla.bench.compare.client.Trial.Settings;
@@ -118,16 +118,16 @@ final class BenchmarkPage {
     row(text, heads);
     row(text, heads.stream().map(head -> heads.indexOf(head) < 2 ? "---" : "---:").toList());
     for (SystemUnderTest system : systems) {
-      for (Shape shape : system.shapes()) {
-        row(text, figures(system, shape, work));
+      for (ClientType clientType : system.clientTypes()) {
+        row(text, figures(system, clientType, work));
       }
     }
   }
 
-  private List<String> figures(SystemUnderTest system, Shape shape, Work work) {
-    List<String> cells = new ArrayList<>(List.of(system.title(), shape.title()));
+  private List<String> figures(SystemUnderTest system, ClientType clientType, Work work) {
+    List<String> cells = new ArrayList<>(List.of(system.title(), clientType.title()));
     List<Cell> measured =
-        outstanding.stream().map(count -> new Cell(shape.name(), work, count)).toList();
+        outstanding.stream().map(count -> new Cell(clientType.name(), work, count)).toList();
     for (Cell cell : measured) {
       cells.add(median(system, cell, Measured::operationsPerSecond, BenchmarkPage::count));
     }
@@ -177,9 +177,9 @@ final class BenchmarkPage {
     List<String> labels = new ArrayList<>();
     List<Double> values = new ArrayList<>();
     for (SystemUnderTest system : systems) {
-      for (Shape shape : system.shapes()) {
-        Cell cell = new Cell(shape.name(), work, outstanding.getLast());
-        labels.add(system.title() + ", " + shape.title());
+      for (ClientType clientType : system.clientTypes()) {
+        Cell cell = new Cell(clientType.name(), work, outstanding.getLast());
+        labels.add(system.title() + ", " + clientType.title());
         values.add(results.median(system.name(), cell, Measured::operationsPerSecond).orElse(0));
       }
     }

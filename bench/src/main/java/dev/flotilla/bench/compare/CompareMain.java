@@ -3,7 +3,7 @@ package dev.flotilla.bench.compare;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.flotilla.bench.compare.client.Trial;
-import dev.flotilla.bench.compare.server.Site;
+import dev.flotilla.bench.compare.server.BenchEnvironment;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -102,14 +102,14 @@ public final class CompareMain implements Callable<Integer> {
     Path results = folder.resolve(RESULTS);
     int failedTrials = 0;
     if (!render) {
-      Site site =
-          new Site(
+      BenchEnvironment environment =
+          new BenchEnvironment(
               root,
               Path.of(System.getProperty("java.home", "")),
               SERVER_HEAP,
               CLIENT_HEAP,
               basePort);
-      Map<String, String> versions = versions(site, log);
+      Map<String, String> versions = versions(environment, log);
       if (versions.isEmpty()) {
         log.println("error: nothing to measure");
         return ExitCode.SOFTWARE;
@@ -117,7 +117,7 @@ public final class CompareMain implements Callable<Integer> {
       Results.begin(results, head(versions));
       List<SystemUnderTest> present =
           Systems.ALL.stream().filter(system -> versions.containsKey(system.name())).toList();
-      try (Suite suite = new Suite(site, work, settings(), OUTSTANDING, log)) {
+      try (Suite suite = new Suite(environment, work, settings(), OUTSTANDING, log)) {
         Thread end = Thread.ofPlatform().unstarted(suite::close);
         Runtime.getRuntime().addShutdownHook(end);
         failedTrials = suite.run(present, results);
@@ -133,7 +133,7 @@ public final class CompareMain implements Callable<Integer> {
   }
 
   /** The versions of the selected, installed systems, by name. */
-  private Map<String, String> versions(Site site, PrintWriter log) throws InterruptedException {
+  private Map<String, String> versions(BenchEnvironment environment, PrintWriter log) throws InterruptedException {
     List<String> names = Systems.ALL.stream().map(SystemUnderTest::name).toList();
     if (!names.containsAll(only)) {
       throw new ParameterException(
@@ -143,7 +143,7 @@ public final class CompareMain implements Callable<Integer> {
     for (SystemUnderTest system : Systems.ALL) {
       if (only.isEmpty() || only.contains(system.name())) {
         try {
-          versions.put(system.name(), system.starter().version(site));
+          versions.put(system.name(), system.starter().version(environment));
         } catch (IOException e) {
           log.println("left out: " + system.title() + ": " + e.getMessage());
         }

@@ -3,7 +3,7 @@ package dev.flotilla.bench.compare;
 import dev.flotilla.bench.compare.client.Trial;
 import dev.flotilla.bench.compare.client.Trial.Measured;
 import dev.flotilla.bench.compare.server.Processes;
-import dev.flotilla.bench.compare.server.Site;
+import dev.flotilla.bench.compare.server.BenchEnvironment;
 import dev.flotilla.bench.compare.server.Starter;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -27,7 +27,7 @@ final class Suite implements AutoCloseable {
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
-  private final Site site;
+  private final BenchEnvironment environment;
   private final Path workDirectory;
   private final Trial.Settings settings;
   private final List<Integer> outstanding;
@@ -39,12 +39,12 @@ final class Suite implements AutoCloseable {
    * @param workDirectory a directory on a real disk, empty, for all data
    */
   Suite(
-      Site site,
+      BenchEnvironment environment,
       Path workDirectory,
       Trial.Settings settings,
       List<Integer> outstanding,
       PrintWriter log) {
-    this.site = site;
+    this.environment = environment;
     this.workDirectory = workDirectory;
     this.settings = settings;
     this.outstanding = List.copyOf(outstanding);
@@ -94,7 +94,7 @@ final class Suite implements AutoCloseable {
     try (Processes processes = new Processes(directory, workDirectory.resolve("pids"))) {
       running = processes;
       try {
-        Starter.Servers servers = system.starter().start(site, processes);
+        Starter.Servers servers = system.starter().start(environment, processes);
         Trial.Plan plan =
             new Trial.Plan(
                 system.drivers(),
@@ -104,7 +104,7 @@ final class Suite implements AutoCloseable {
                 system.cells(outstanding),
                 settings);
         List<String> client =
-            new ArrayList<>(site.clientJvm(system.starter().clientClassPath(site)));
+            new ArrayList<>(environment.clientJvm(system.starter().clientClassPath(environment)));
         client.add(Trial.class.getName());
         client.add(JSON.writeValueAsString(plan));
         return readResults(processes.startToRead("client", client));

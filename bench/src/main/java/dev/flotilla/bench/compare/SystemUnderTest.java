@@ -22,7 +22,7 @@ public record SystemUnderTest(
     String remark,
     Starter starter,
     String drivers,
-    List<Shape> shapes) {
+    List<ClientType> clientTypes) {
 
   /**
    * One client type.
@@ -30,14 +30,14 @@ public record SystemUnderTest(
    * @param name identifier passed to the drivers
    * @param title display name
    */
-  public record Shape(String name, String title) {}
+  public record ClientType(String name, String title) {}
 
   /** The benchmark cases of each trial. */
   List<Cell> cells(List<Integer> outstanding) {
     List<Cell> cells = new ArrayList<>();
-    for (Shape shape : shapes) {
+    for (ClientType clientType : clientTypes) {
       for (Work work : Work.values()) {
-        outstanding.forEach(count -> cells.add(new Cell(shape.name(), work, count)));
+        outstanding.forEach(count -> cells.add(new Cell(clientType.name(), work, count)));
       }
     }
     return cells;

@@ -1,6 +1,6 @@
 package dev.flotilla.bench.compare;
 
-import dev.flotilla.bench.compare.SystemUnderTest.Shape;
+import dev.flotilla.bench.compare.SystemUnderTest.ClientType;
 import dev.flotilla.bench.compare.client.EtcdDrivers;
 import dev.flotilla.bench.compare.client.FlotillaDrivers;
 import dev.flotilla.bench.compare.client.RedisDrivers;
@@ -11,11 +11,11 @@ import java.util.List;
 /** All systems that are compared, Flotilla first. */
 final class Systems {
 
-  private static final List<Shape> FLOTILLA_SHAPES =
+  private static final List<ClientType> FLOTILLA_CLIENT_TYPES =
       List.of(
-          new Shape(FlotillaDrivers.STREAM, "native stream, shared"),
-          new Shape(FlotillaDrivers.STREAM_SEPARATE, "native stream, a client each"),
-          new Shape(FlotillaDrivers.FORM, "form HTTP through the balancer"));
+          new ClientType(FlotillaDrivers.STREAM, "native stream, shared"),
+          new ClientType(FlotillaDrivers.STREAM_SEPARATE, "native stream, a client each"),
+          new ClientType(FlotillaDrivers.FORM, "form HTTP through the balancer"));
 
   static final List<SystemUnderTest> ALL =
       List.of(
@@ -26,7 +26,7 @@ final class Systems {
               "",
               new FlotillaStarter(1),
               FlotillaDrivers.class.getName(),
-              FLOTILLA_SHAPES),
+              FLOTILLA_CLIENT_TYPES),
           new SystemUnderTest(
               "flotilla-3",
               "Flotilla, 3 groups",
@@ -34,7 +34,7 @@ final class Systems {
               "",
               new FlotillaStarter(3),
               FlotillaDrivers.class.getName(),
-              FLOTILLA_SHAPES),
+              FLOTILLA_CLIENT_TYPES),
           new SystemUnderTest(
               "etcd",
               "etcd",
@@ -44,9 +44,9 @@ final class Systems {
               new PlainServers.Etcd(),
               EtcdDrivers.class.getName(),
               List.of(
-                  new Shape(EtcdDrivers.SHARED, "gRPC, one connection"),
-                  new Shape(EtcdDrivers.SEPARATE, "gRPC, a connection each"),
-                  new Shape(EtcdDrivers.JSON, "JSON gateway, a connection each"))),
+                  new ClientType(EtcdDrivers.SHARED, "gRPC, one connection"),
+                  new ClientType(EtcdDrivers.SEPARATE, "gRPC, a connection each"),
+                  new ClientType(EtcdDrivers.JSON, "JSON gateway, a connection each"))),
           new SystemUnderTest(
               "rheakv",
               "RheaKV (SOFAJRaft)",
@@ -61,9 +61,9 @@ final class Systems {
                   210),
               "dev.flotilla.bench.compare.rheakv.RheaKvDrivers",
               List.of(
-                  new Shape("batched", "one client that batches"),
-                  new Shape("unbatched", "one client, batching off"),
-                  new Shape("separate", "a client each, batching off"))),
+                  new ClientType("batched", "one client that batches"),
+                  new ClientType("unbatched", "one client, batching off"),
+                  new ClientType("separate", "a client each, batching off"))),
           new SystemUnderTest(
               "ratis",
               "Ratis, a map in memory",
@@ -80,7 +80,7 @@ final class Systems {
                   "ratis", "dev.flotilla.bench.compare.ratis.RatisServer", "ratis-server", 220),
               "dev.flotilla.bench.compare.ratis.RatisDrivers",
               List.of(
-                  new Shape("one-client", "one client"), new Shape("separate", "a client each"))),
+                  new ClientType("one-client", "one client"), new ClientType("separate", "a client each"))),
           new SystemUnderTest(
               "redis",
               "Redis, not replicated",
@@ -89,7 +89,7 @@ final class Systems {
               "",
               new PlainServers.Redis(),
               RedisDrivers.class.getName(),
-              List.of(new Shape(RedisDrivers.RESP, "RESP, a connection each"))));
+              List.of(new ClientType(RedisDrivers.RESP, "RESP, a connection each"))));
 
   private Systems() {}
 }

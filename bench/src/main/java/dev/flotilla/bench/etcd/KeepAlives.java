@@ -61,7 +61,7 @@ public final class KeepAlives implements Measurement, AutoCloseable {
     }
     idle.addAll(leases);
     for (ManagedChannel channel : channels) {
-      streams.add(LeaseGrpc.newStub(channel).leaseKeepAlive(new Answers()));
+      streams.add(LeaseGrpc.newStub(channel).leaseKeepAlive(new ResponseObserver()));
     }
   }
 
@@ -112,7 +112,7 @@ public final class KeepAlives implements Measurement, AutoCloseable {
     }
   }
 
-  private final class Answers implements StreamObserver<LeaseKeepAliveResponse> {
+  private final class ResponseObserver implements StreamObserver<LeaseKeepAliveResponse> {
     @Override
     public void onNext(LeaseKeepAliveResponse answer) {
       answers.add(new Answer(answer.getID(), answer.getTTL()));

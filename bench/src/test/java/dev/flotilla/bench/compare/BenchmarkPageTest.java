@@ -113,7 +113,7 @@ final class BenchmarkPageTest {
   }
 
   @Test
-  void theSystemsNamesEverySystemAndShapeOnce() {
+  void theSystemsNamesEverySystemAndClientTypeOnce() {
     assertThat(Systems.ALL).extracting(SystemUnderTest::name).doesNotHaveDuplicates();
     for (SystemUnderTest system : Systems.ALL) {
       List<Cell> cells = system.cells(List.of(64, 256, 1));

@@ -7,7 +7,7 @@ import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Settings;
 import dev.flotilla.bench.compare.client.Trial.Work;
 import dev.flotilla.bench.compare.server.Processes;
-import dev.flotilla.bench.compare.server.Site;
+import dev.flotilla.bench.compare.server.BenchEnvironment;
 import dev.flotilla.bench.compare.server.Starter;
 import dev.flotilla.bench.fake.InMemoryDrivers;
 import java.io.IOException;
@@ -40,7 +40,7 @@ final class SuiteTest {
   @Test
   void everySystemHasATrialInEachRoundAndNothingStays() throws Exception {
     Path work = Files.createDirectory(folder.resolve("work"));
-    Path results = begun();
+    Path results = startResults();
     int lost = suite(work).run(List.of(system("a", 0), system("b", 0)), results);
 
     assertThat(lost).as(told.toString()).isZero();
@@ -70,7 +70,7 @@ final class SuiteTest {
   @Test
   void aTrialThatBreaksOffIsTriedOnceMoreAndTheOthersGoOn() throws Exception {
     Path work = Files.createDirectory(folder.resolve("work"));
-    Path results = begun();
+    Path results = startResults();
     int lost = suite(work).run(List.of(system("a", 1), system("b", 9)), results);
 
     assertThat(trials).containsExactly("a", "a", "b", "b", "b", "b", "a");
@@ -80,11 +80,11 @@ final class SuiteTest {
   }
 
   private Suite suite(Path work) {
-    Site site = new Site(folder, Path.of(System.getProperty("java.home")), "64m", "64m", 28_080);
-    return new Suite(site, work, SHORT, List.of(2), new PrintWriter(told));
+    BenchEnvironment environment = new BenchEnvironment(folder, Path.of(System.getProperty("java.home")), "64m", "64m", 28_080);
+    return new Suite(environment, work, SHORT, List.of(2), new PrintWriter(told));
   }
 
-  private Path begun() throws IOException {
+  private Path startResults() throws IOException {
     Path results = folder.resolve("results.jsonl");
     Results.begin(results, new Results.Head("2026-01-02", "a machine", "a JVM", Map.of(), SHORT));
     return results;
@@ -98,7 +98,7 @@ final class SuiteTest {
         "",
         new IdleServer(name, failures),
         InMemoryDrivers.class.getName(),
-        List.of(new SystemUnderTest.Shape("only", "")));
+        List.of(new SystemUnderTest.ClientType("only", "")));
   }
 
   private final class IdleServer implements Starter {
@@ -111,17 +111,17 @@ final class SuiteTest {
     }
 
     @Override
-    public String version(Site site) {
+    public String version(BenchEnvironment environment) {
       return "1";
     }
 
     @Override
-    public String clientClassPath(Site site) {
+    public String clientClassPath(BenchEnvironment environment) {
       return System.getProperty("java.class.path");
     }
 
     @Override
-    public Servers start(Site site, Processes processes) throws IOException {
+    public Servers start(BenchEnvironment environment, Processes processes) throws IOException {
       trials.add(name);
       if (failuresLeft > 0) {
         failuresLeft--;

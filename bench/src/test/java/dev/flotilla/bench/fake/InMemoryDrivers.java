@@ -17,7 +17,7 @@ public final class InMemoryDrivers implements SystemDrivers, CallbackDriver.Clie
   public final Map<ByteBuffer, byte[]> store = new ConcurrentHashMap<>();
 
   @Override
-  public Driver.Factory shaped(String shape, String cluster, List<String> servers) {
+  public Driver.Factory factory(String clientType, String cluster, List<String> servers) {
     return connections -> new CallbackDriver(connections, this);
   }
 

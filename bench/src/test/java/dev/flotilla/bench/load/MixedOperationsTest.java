@@ -134,19 +134,19 @@ class MixedOperationsTest {
   @Test
   void scansGoOnWhereOthersEnded() {
     OperationSource workload = workload(Mix.E);
-    Set<String> begun = new HashSet<>();
+    Set<String> started = new HashSet<>();
     int ends = 0;
     for (int i = 0; i < 2_000; i++) {
       LoadOperation next = workload.next(0);
       if (next instanceof LoadOperation.Scan scan) {
         assertThat(scan.limit()).isBetween(1, MixedOperations.MAX_SCAN_KEYS);
         assertThat(new String(scan.key(), US_ASCII)).isEqualTo("k-");
-        begun.add(scan.cursor());
+        started.add(scan.cursor());
         scan.onEnd().accept(i % 7 == 0 ? null : "c" + ends++);
       }
       workload.succeeded(0, 1);
     }
-    assertThat(begun).contains("").hasSizeGreaterThan(500);
+    assertThat(started).contains("").hasSizeGreaterThan(500);
   }
 
   @Test

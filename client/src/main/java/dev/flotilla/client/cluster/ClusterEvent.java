@@ -41,7 +41,7 @@ public record ClusterEvent(
     CHAOS;
 
     /** Whether an observer of the cluster detects it; no node reports it. */
-    public boolean isSeenFromOutside() {
+    public boolean isObservedExternally() {
       return switch (this) {
         case REACHABLE, UNREACHABLE, LEADERLESS, QUORUM_LOST, AVAILABLE -> true;
         case LEADER, ELECTION, MEMBERS, SNAPSHOT, FAILED, DISK, CONFIGURATION, STEP_DOWN, CHAOS ->

@@ -56,7 +56,7 @@ final class ClusterJoin {
       }
     });
     answers.forEach((address, answer) -> {
-      if (answer instanceof NodeAnswer.Silent(String reason)) {
+      if (answer instanceof NodeAnswer.Unreachable(String reason)) {
         addSilent(address, reason);
       }
     });

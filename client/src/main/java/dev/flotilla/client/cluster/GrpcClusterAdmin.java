@@ -52,7 +52,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
             answer.complete(
                 status != null
                     ? new NodeAnswer.Answered(status)
-                    : new NodeAnswer.Silent(reason(end))));
+                    : new NodeAnswer.Unreachable(reason(end))));
     return answer;
   }
 

@@ -12,5 +12,5 @@ public sealed interface NodeAnswer {
    *
    * @param reason a few words, such as {@code does not answer}
    */
-  record Silent(String reason) implements NodeAnswer {}
+  record Unreachable(String reason) implements NodeAnswer {}
 }

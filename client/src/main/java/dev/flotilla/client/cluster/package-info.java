@@ -9,7 +9,7 @@
  * try (GrpcClusterAdmin admin = new GrpcClusterAdmin(network)) {
  *   ClusterMonitor monitor =
  *       new ClusterMonitor(admin, System::currentTimeMillis, Duration.ofSeconds(2), false);
- *   ClusterView view = monitor.look(List.of(), List.of("127.0.0.1:7001")).join();
+ *   ClusterView view = monitor.fetchView(List.of(), List.of("127.0.0.1:7001")).join();
  *   view.groups().forEach(group -> System.out.println(group.name() + " " + group.hasQuorum()));
  * }
  * }</pre>

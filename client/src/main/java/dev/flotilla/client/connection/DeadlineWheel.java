@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A hashed timing wheel (Varghese and Lauck, "Hashed and Hierarchical Timing Wheels", SOSP 1987).
- * Adding and removing an item is O(1). Each slot holds the items whose deadline falls into its
+ * Adding and removing an item is O(1). Each bucket holds the items whose deadline falls into its
  * tick, or a whole number of turns later, as an intrusive linked list. Not thread-safe.
  *
  * <p>An item never expires before its deadline, and at most one tick after the first {@link
@@ -20,28 +20,28 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
     private @Nullable Item next;
   }
 
-  /** Sentinel of a slot's list, so that removal has no special case. */
+  /** Sentinel of a bucket's list, so that removal has no special case. */
   private static final class Head extends Item {}
 
-  private final Item[] slots;
+  private final Item[] buckets;
   private final long tickNanos;
   private final long originNanos;
   private long currentTick;
   private int size;
 
   /**
-   * @param slotCount a power of two
+   * @param bucketCount a power of two
    */
-  DeadlineWheel(int slotCount, long tickNanos, long nowNanos) {
-    if (Integer.bitCount(slotCount) != 1 || tickNanos < 1) {
-      throw new IllegalArgumentException(slotCount + " slots of " + tickNanos + " ns");
+  DeadlineWheel(int bucketCount, long tickNanos, long nowNanos) {
+    if (Integer.bitCount(bucketCount) != 1 || tickNanos < 1) {
+      throw new IllegalArgumentException(bucketCount + " buckets of " + tickNanos + " ns");
     }
-    this.slots = new Item[slotCount];
-    for (int i = 0; i < slotCount; i++) {
+    this.buckets = new Item[bucketCount];
+    for (int i = 0; i < bucketCount; i++) {
       Item head = new Head();
       head.previous = head;
       head.next = head;
-      slots[i] = head;
+      buckets[i] = head;
     }
     this.tickNanos = tickNanos;
     this.originNanos = nowNanos;
@@ -60,7 +60,7 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
     // at the next tick.
     long tick = Math.ceilDiv(deadlineNanos - originNanos, tickNanos);
     entry.tick = Math.max(tick, currentTick + 1);
-    Item head = slots[(int) (entry.tick & (slots.length - 1))];
+    Item head = buckets[(int) (entry.tick & (buckets.length - 1))];
     Item last = head.previous;
     entry.previous = last;
     entry.next = head;
@@ -87,23 +87,23 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
 
   /** Time until the next item may expire; a whole turn when the wheel is empty. */
   long nanosToNext(long nowNanos) {
-    for (long tick = currentTick + 1; tick < currentTick + slots.length; tick++) {
-      Item head = slots[(int) (tick & (slots.length - 1))];
+    for (long tick = currentTick + 1; tick < currentTick + buckets.length; tick++) {
+      Item head = buckets[(int) (tick & (buckets.length - 1))];
       if (head.next != head) {
         return Math.max(0, originNanos + tick * tickNanos - nowNanos);
       }
     }
-    return slots.length * tickNanos;
+    return buckets.length * tickNanos;
   }
 
   /** Removes every item whose deadline has passed and passes it to {@code expired}. */
   void advance(long nowNanos, Consumer<T> expired) {
     long nowTick = Math.floorDiv(nowNanos - originNanos, tickNanos);
-    // After a long pause one turn visits every slot; more would visit slots twice.
-    long from = Math.max(currentTick + 1, nowTick - slots.length + 1);
+    // After a long pause one turn visits every bucket; more would visit buckets twice.
+    long from = Math.max(currentTick + 1, nowTick - buckets.length + 1);
     currentTick = Math.max(currentTick, nowTick);
     for (long tick = from; tick <= nowTick; tick++) {
-      expire(slots[(int) (tick & (slots.length - 1))], nowTick, expired);
+      expire(buckets[(int) (tick & (buckets.length - 1))], nowTick, expired);
     }
   }
 

@@ -100,7 +100,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private static final long FIRST_BACKOFF_NANOS = 10_000_000L;
   private static final long TICK_NANOS = 10_000_000L;
   private static final long MAX_TICK_NANOS = 500_000_000L;
-  private static final int WHEEL_SLOTS = 1_024;
+  private static final int WHEEL_BUCKETS = 1_024;
 
   private final NodeAddress address;
   private final Options options;
@@ -147,7 +147,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
             options.maxBackoffMillis * 1_000_000L,
             RandomGenerator.getDefault());
     this.redialAtNanos = System.nanoTime();
-    this.deadlines = new DeadlineWheel<>(WHEEL_SLOTS, TICK_NANOS, redialAtNanos);
+    this.deadlines = new DeadlineWheel<>(WHEEL_BUCKETS, TICK_NANOS, redialAtNanos);
   }
 
   public String address() {

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class ThreadTimer implements Timer, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ThreadTimer.class);
 
-  private static final int WHEEL_SLOTS = 1_024;
+  private static final int WHEEL_BUCKETS = 1_024;
   private static final long TICK_NANOS = 1_000_000L;
   private static final Cancellable NOTHING = () -> {};
 
@@ -24,7 +24,7 @@ public final class ThreadTimer implements Timer, AutoCloseable {
 
   // Guarded by this.
   private final DeadlineWheel<Task> wheel =
-      new DeadlineWheel<>(WHEEL_SLOTS, TICK_NANOS, System.nanoTime());
+      new DeadlineWheel<>(WHEEL_BUCKETS, TICK_NANOS, System.nanoTime());
   private long wakeNanos = System.nanoTime();
   private boolean closed;
 

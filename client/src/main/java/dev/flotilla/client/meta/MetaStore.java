@@ -73,7 +73,7 @@ public final class MetaStore {
   }
 
   /** Runs a task after a short retry delay. */
-  public void later(Runnable task) {
+  public void retryLater(Runnable task) {
     environment.timer().after(PAUSE_NANOS, task);
   }
 

@@ -59,7 +59,7 @@ public final class ClientSession {
     }
   }
 
-  synchronized long lowestUnderWay() {
+  synchronized long lowestInFlight() {
     return lowest;
   }
 

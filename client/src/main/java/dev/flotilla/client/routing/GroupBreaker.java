@@ -105,7 +105,7 @@ final class GroupBreaker {
   }
 
   /** The result says nothing about the group's health. */
-  void neither() {
+  void inconclusive() {
     breaker.releasePermission();
   }
 

@@ -38,7 +38,7 @@ final class GroupMembership {
       List<Member> members, long term, long index, @Nullable Member hintedLeader) {}
 
   /**
-   * @param onChange called after every change of {@link #everyone}, on the thread that caused it
+   * @param onChange called after every change of {@link #allKnown}, on the thread that caused it
    */
   GroupMembership(List<Member> configured, Runnable onChange) {
     if (configured.isEmpty()) {
@@ -69,7 +69,7 @@ final class GroupMembership {
    * The members and those of the configuration, which may be former members. Used when no member
    * answers: a former member knows at least the change that removed it.
    */
-  List<Member> everyone() {
+  List<Member> allKnown() {
     Map<Integer, Member> all = new TreeMap<>();
     configured.forEach(member -> all.put(member.node(), member));
     members().forEach(member -> all.put(member.node(), member));

@@ -144,14 +144,14 @@ public sealed interface KvRequest {
   }
 
   /**
-   * Lists keys of one group in ascending order. {@link KeyWalk} merges the lists of all groups.
+   * Lists keys of one group in ascending order. {@link MergingScan} merges the lists of all groups.
    *
    * @param maxBytes of keys and values together; the first key is always listed
    * @param maxValueBytes larger values are left out; 0 = no values
    */
   record Scan(int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes)
       implements KvRequest {
-    /** For {@link KeyWalk}. */
+    /** For {@link MergingScan}. */
     public static final int ALL_GROUPS = 0;
 
     /** Larger values are left out of lists. */
@@ -159,7 +159,7 @@ public sealed interface KvRequest {
 
     /** A page of the keys of all groups. */
     public Scan(KeyInterval range, int limit, boolean withValues) {
-      this(ALL_GROUPS, range, limit, KeyWalk.MAX_PAGE_BYTES, withValues ? MAX_VALUE_BYTES : 0);
+      this(ALL_GROUPS, range, limit, MergingScan.MAX_PAGE_BYTES, withValues ? MAX_VALUE_BYTES : 0);
     }
 
     @Override

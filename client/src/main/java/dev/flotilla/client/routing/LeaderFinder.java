@@ -98,7 +98,7 @@ final class LeaderFinder {
       List<GroupView.Member> targets;
       synchronized (LeaderFinder.this) {
         lastStartNanos = environment.ticker().nanoTime();
-        targets = failedRounds == 0 ? members.members() : members.everyone();
+        targets = failedRounds == 0 ? members.members() : members.allKnown();
         unanswered = targets.size();
       }
       environment.timer().after(ROUND_TIMEOUT_NANOS, () -> end(false));

@@ -51,7 +51,7 @@ final class RetryPolicy {
   }
 
   /** Call for each new request. */
-  synchronized void earn() {
+  synchronized void deposit() {
     tokens = Math.min(maxTokens, tokens + EARNED_PER_REQUEST);
   }
 

@@ -93,7 +93,7 @@ final class RouteCall<A extends GroupAnswer> {
    * Sends the request. The future completes by the deadline or shortly after, never exceptionally.
    */
   CompletableFuture<A> start() {
-    retries.earn();
+    retries.deposit();
     armTimer(checkDelayNanos(SUSPECT_AFTER));
     proceed(0, true);
     return answer;
@@ -374,7 +374,7 @@ final class RouteCall<A extends GroupAnswer> {
     }
     long took = router.now() - startNanos;
     if (result instanceof KvAnswer.Failed) {
-      group.breaker.neither();
+      group.breaker.inconclusive();
     } else {
       group.breaker.succeeded(took);
     }
@@ -444,7 +444,7 @@ final class RouteCall<A extends GroupAnswer> {
     if (noAnswer && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
       group.breaker.failed(took);
     } else {
-      group.breaker.neither();
+      group.breaker.inconclusive();
     }
     deliver(
         request.failed(

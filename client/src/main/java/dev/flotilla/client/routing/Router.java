@@ -80,7 +80,7 @@ public final class Router implements KvService, MvccService {
       route.members.configured().forEach(member -> putIfAbsent(addresses, member));
     }
     for (GroupRoute route : routes) {
-      route.members.everyone().forEach(member -> putIfAbsent(addresses, member));
+      route.members.allKnown().forEach(member -> putIfAbsent(addresses, member));
     }
     nodes.setAddresses(addresses);
   }
@@ -136,7 +136,7 @@ public final class Router implements KvService, MvccService {
     if (own) {
       identity = route.session.begin();
       if (identity == null) {
-        route.breaker.neither();
+        route.breaker.inconclusive();
         route.leave();
         return refused(
             request,

@@ -14,8 +14,8 @@ public final class ValueReader {
 
   /** The memory that one call may use for values. Its owner releases what was reserved. */
   @FunctionalInterface
-  public interface Room {
-    Room UNLIMITED = (bytes, timeoutNanos) -> CompletableFuture.completedFuture(true);
+  public interface MemoryQuota {
+    MemoryQuota UNLIMITED = (bytes, timeoutNanos) -> CompletableFuture.completedFuture(true);
 
     /**
      * Reserves memory in addition to what the call already has.
@@ -36,13 +36,13 @@ public final class ValueReader {
    *
    * @param get its {@code maxValueBytes} is the size that needs no reservation
    */
-  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options, Room room) {
+  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options, MemoryQuota quota) {
     long startNanos = ticker.nanoTime();
     return service
         .execute(get, options)
         .thenCompose(answer ->
             answer instanceof Found found && !found.complete()
-                ? new LargeRead(get, options, room, startNanos).enlarge(found)
+                ? new LargeRead(get, options, quota, startNanos).enlarge(found)
                 : CompletableFuture.completedFuture(answer));
   }
 
@@ -52,28 +52,28 @@ public final class ValueReader {
    * @param seen the answer of that read
    */
   public CompletableFuture<KvAnswer> readLarge(
-      KvRequest.Get get, Found seen, CallOptions options, Room room) {
-    return new LargeRead(get, options, room, ticker.nanoTime()).enlarge(seen);
+      KvRequest.Get get, Found seen, CallOptions options, MemoryQuota quota) {
+    return new LargeRead(get, options, quota, ticker.nanoTime()).enlarge(seen);
   }
 
   private final class LargeRead {
     private final KvRequest.Get get;
     private final CallOptions options;
-    private final Room room;
+    private final MemoryQuota quota;
     private final long startNanos;
     private int reservedBytes;
 
-    LargeRead(KvRequest.Get get, CallOptions options, Room room, long startNanos) {
+    LargeRead(KvRequest.Get get, CallOptions options, MemoryQuota quota, long startNanos) {
       this.get = get;
       this.options = options;
-      this.room = room;
+      this.quota = quota;
       this.startNanos = startNanos;
     }
 
     /** Repeats until the value fits: it may have grown since its size was read. */
     CompletableFuture<KvAnswer> enlarge(Found seen) {
       long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
-      return room.reserve(seen.valueBytes() - reservedBytes, leftNanos)
+      return quota.reserve(seen.valueBytes() - reservedBytes, leftNanos)
           .thenCompose(reserved -> {
             if (!reserved) {
               return failed(

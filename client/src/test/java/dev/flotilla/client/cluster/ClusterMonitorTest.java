@@ -30,8 +30,8 @@ final class ClusterMonitorTest {
   private final ClusterMonitor monitor =
       new ClusterMonitor(nodes, () -> 1, Duration.ofSeconds(1), false);
 
-  private ClusterView look(String... addresses) {
-    CompletableFuture<ClusterView> view = monitor.look(List.of(), List.of(addresses));
+  private ClusterView fetchView(String... addresses) {
+    CompletableFuture<ClusterView> view = monitor.fetchView(List.of(), List.of(addresses));
     assertThat(view).isCompleted();
     return view.join();
   }
@@ -41,7 +41,7 @@ final class ClusterMonitorTest {
     nodes.host(1, 2);
     nodes.host(2, 1, 3);
     nodes.host(3, 1);
-    assertThat(look("a:1").nodes()).extracting(ClusterView.Node::id).containsExactly(1, 2, 3);
+    assertThat(fetchView("a:1").nodes()).extracting(ClusterView.Node::id).containsExactly(1, 2, 3);
     assertThat(nodes.asked).containsExactly("a:1", "a:2", "a:3");
     assertThat(nodes.retained).containsExactlyInAnyOrder("a:1", "a:2", "a:3");
   }
@@ -51,21 +51,21 @@ final class ClusterMonitorTest {
     for (int node = 1; node <= 2 * ClusterMonitor.MAX_NODES; node++) {
       nodes.host(node, node + 1);
     }
-    assertThat(look("a:1").nodes()).hasSize(ClusterMonitor.MAX_NODES);
+    assertThat(fetchView("a:1").nodes()).hasSize(ClusterMonitor.MAX_NODES);
   }
 
   @Test
   void withNobodyToAskTheViewIsEmpty() {
-    assertThat(look().groups()).isEmpty();
+    assertThat(fetchView().groups()).isEmpty();
   }
 
   @Test
   void remembersWhatANodeSaidLastAndWhichEventsAreOld() {
     nodes.host(1);
-    assertThat(look("a:1").events()).hasSize(1);
-    assertThat(look("a:1").events()).isEmpty();
+    assertThat(fetchView("a:1").events()).hasSize(1);
+    assertThat(fetchView("a:1").events()).isEmpty();
     nodes.hosted.clear();
-    ClusterView lost = look("a:1");
+    ClusterView lost = fetchView("a:1");
     assertThat(lost.node(1).orElseThrow().answers()).isFalse();
     assertThat(lost.groups()).hasSize(1);
   }
@@ -90,7 +90,7 @@ final class ClusterMonitorTest {
       asked.add(address);
       NodeStatus status = hosted.get(address);
       if (status == null) {
-        return CompletableFuture.completedFuture(new NodeAnswer.Silent("down"));
+        return CompletableFuture.completedFuture(new NodeAnswer.Unreachable("down"));
       }
       NodeStatus.Builder answer = status.toBuilder();
       if (request.getEventsAfter() < 5) {

@@ -34,13 +34,13 @@ final class ConnectionLimitTest {
     return node.port();
   }
 
-  private Socket stranger(int port) throws IOException {
+  private Socket openSocket(int port) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
     opened.add(socket);
     return socket;
   }
 
-  /** A server greets whoever it takes with its settings; of whom it does not take it hangs up. */
+  /** A server sends its settings on an accepted connection, and closes a refused one. */
   private static boolean isTaken(Socket socket) throws IOException {
     return socket.getInputStream().read() >= 0;
   }
@@ -49,10 +49,10 @@ final class ConnectionLimitTest {
   void connectionsBeyondTheLimitAreClosedWhicheverServerTheyCameTo() throws IOException {
     int first = server();
     int second = server();
-    assertThat(isTaken(stranger(first))).isTrue();
-    assertThat(isTaken(stranger(second))).isTrue();
-    assertThat(isTaken(stranger(first))).isTrue();
-    assertThat(isTaken(stranger(second))).isFalse();
+    assertThat(isTaken(openSocket(first))).isTrue();
+    assertThat(isTaken(openSocket(second))).isTrue();
+    assertThat(isTaken(openSocket(first))).isTrue();
+    assertThat(isTaken(openSocket(second))).isFalse();
     assertThat(network.refusedConnections()).isEqualTo(1);
   }
 
@@ -64,7 +64,7 @@ final class ConnectionLimitTest {
     ScriptedNode node = new ScriptedNode(larger, 0, ScriptedNode.Exchange::answerAll);
     opened.addAll(List.of(larger, node));
     for (int i = 0; i < 8; i++) {
-      assertThat(isTaken(stranger(node.port()))).isEqualTo(i < 6);
+      assertThat(isTaken(openSocket(node.port()))).isEqualTo(i < 6);
     }
     try (Socket other = new Socket(loopback, node.port(), InetAddress.ofLiteral("127.0.0.2"), 0)) {
       assertThat(isTaken(other)).isTrue();
@@ -74,13 +74,13 @@ final class ConnectionLimitTest {
   @Test
   void whoLeavesMakesRoom() throws IOException {
     int port = server();
-    Socket leaving = stranger(port);
+    Socket leaving = openSocket(port);
     assertThat(isTaken(leaving)).isTrue();
     for (int i = 1; i < MOST; i++) {
-      assertThat(isTaken(stranger(port))).isTrue();
+      assertThat(isTaken(openSocket(port))).isTrue();
     }
-    assertThat(isTaken(stranger(port))).isFalse();
+    assertThat(isTaken(openSocket(port))).isFalse();
     leaving.close();
-    await().until(() -> isTaken(stranger(port)));
+    await().until(() -> isTaken(openSocket(port)));
   }
 }

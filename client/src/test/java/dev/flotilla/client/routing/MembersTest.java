@@ -67,7 +67,7 @@ final class MembersTest extends RouterScene {
     members.admit(8, "not an address");
     assertThat(members.has(9)).isFalse();
     assertThat(members.has(8)).isFalse();
-    assertThat(members.everyone()).hasSize(1);
+    assertThat(members.allKnown()).hasSize(1);
   }
 
   /**
@@ -85,7 +85,7 @@ final class MembersTest extends RouterScene {
     GroupMembership members =
         new GroupMembership(List.of(new GroupView.Member(1, "outside:1")), () -> {});
     members.learn(told);
-    assertThat(members.everyone())
+    assertThat(members.allKnown())
         .extracting(GroupView.Member::address)
         .containsExactly("outside:1", "inside:2");
   }
@@ -134,7 +134,7 @@ final class MembersTest extends RouterScene {
   }
 
   @Test
-  void onlyOneStrangerIsKeptHoweverManyAreNamed() {
+  void onlyOneUnknownNodeIsKeptHoweverManyAreNamed() {
     GroupMembership members =
         new GroupMembership(List.of(new GroupView.Member(1, address(1))), () -> {});
     for (int node = 2; node < 1_000; node++) {

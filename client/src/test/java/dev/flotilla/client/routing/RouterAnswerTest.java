@@ -396,9 +396,9 @@ final class RouterAnswerTest extends RouterScene {
     assertThat(session.begin()).isNull();
     session.end(2);
     assertThat(session.begin()).isNull();
-    assertThat(session.lowestUnderWay()).isEqualTo(1);
+    assertThat(session.lowestInFlight()).isEqualTo(1);
     session.end(1);
-    assertThat(session.lowestUnderWay()).isEqualTo(3);
+    assertThat(session.lowestInFlight()).isEqualTo(3);
     assertThat(session.begin().seq()).isEqualTo(65);
     assertThat(session.begin().ackedBelow()).isEqualTo(3);
     assertThat(session.begin()).isNull();

@@ -2,7 +2,7 @@ package dev.flotilla.kv.engine;
 
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.env.DiskFullException;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -30,7 +30,7 @@ final class BackgroundFlush implements Runnable {
     this.durable = durable;
   }
 
-  /** Runs the write unless another thread has begun it. Never throws; {@link #await} does. */
+  /** Runs the write unless another thread has started it. Never throws; {@link #await} does. */
   @Override
   public void run() {
     if (!started.compareAndSet(false, true)) {
@@ -65,7 +65,7 @@ final class BackgroundFlush implements Runnable {
   }
 
   /**
-   * Waits for the write, and runs it if no thread has begun.
+   * Waits for the write, and runs it if no thread has started.
    *
    * @throws RuntimeException the engine's exception
    */
@@ -82,7 +82,7 @@ final class BackgroundFlush implements Runnable {
     }
   }
 
-  /** Prevents the write, or waits for its end if it has begun. */
+  /** Prevents the write, or waits for its end if it has started. */
   void abandon() {
     if (!started.compareAndSet(false, true)) {
       completion.handle((done, failure) -> done).join();
@@ -90,14 +90,14 @@ final class BackgroundFlush implements Runnable {
   }
 
   /** Whether the write has ended and needs no retry. Only a lack of disk space is retried. */
-  boolean isOver() {
+  boolean isDone() {
     return completion.isDone()
         && !(completion.isCompletedExceptionally()
-            && completion.exceptionNow() instanceof NoRoomException);
+            && completion.exceptionNow() instanceof NoSpaceException);
   }
 
   /** A new attempt of a failed write. */
-  BackgroundFlush again() {
+  BackgroundFlush retry() {
     return new BackgroundFlush(engine, writes, durable);
   }
 }

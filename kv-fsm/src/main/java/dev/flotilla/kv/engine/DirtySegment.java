@@ -7,7 +7,7 @@ import java.util.function.BiConsumer;
 /**
  * The unwritten records of a part of a {@link WriteBackCache}, each key once with its newest value.
  * Sorted by key, which is the cheapest order for the engine. May be read by any thread while that
- * part of the ring does not change.
+ * part of the buffer does not change.
  */
 final class DirtySegment implements KvWrites {
   /** Length of the key prefix that is compared as a number. */
@@ -19,7 +19,7 @@ final class DirtySegment implements KvWrites {
   /** Up to this length, runs of keys with the same prefix use insertion sort. */
   private static final int SHORT_RUN = 24;
 
-  private final byte[] ring;
+  private final byte[] buffer;
   private final long from;
   private final long to;
   private final int records;
@@ -28,8 +28,8 @@ final class DirtySegment implements KvWrites {
    * @param to position after the last record
    * @param records number of unwritten records
    */
-  DirtySegment(byte[] ring, long from, long to, int records) {
-    this.ring = ring;
+  DirtySegment(byte[] buffer, long from, long to, int records) {
+    this.buffer = buffer;
     this.from = from;
     this.to = to;
     this.records = records;
@@ -41,7 +41,7 @@ final class DirtySegment implements KvWrites {
   }
 
   @Override
-  public void playInto(BiConsumer<byte[], byte[]> sink) {
+  public void replay(BiConsumer<byte[], byte[]> sink) {
     int[] offsets = offsets();
     long[] order = new long[records];
     for (int i = 0; i < records; i++) {
@@ -61,9 +61,9 @@ final class DirtySegment implements KvWrites {
       int offset = offsets[ordinal(order[i])];
       boolean isLast =
           i + 1 == records
-              || CacheRecord.compareKeys(ring, offset, offsets[ordinal(order[i + 1])]) != 0;
+              || CacheRecord.compareKeys(buffer, offset, offsets[ordinal(order[i + 1])]) != 0;
       if (isLast) {
-        sink.accept(CacheRecord.key(ring, offset), CacheRecord.value(ring, offset));
+        sink.accept(CacheRecord.key(buffer, offset), CacheRecord.value(buffer, offset));
       }
     }
   }
@@ -72,15 +72,15 @@ final class DirtySegment implements KvWrites {
     int[] offsets = new int[records];
     int found = 0;
     for (long position = from; position < to; ) {
-      int offset = (int) (position % ring.length);
-      if (CacheRecord.isEnd(ring, offset)) {
-        position += ring.length - offset;
+      int offset = (int) (position % buffer.length);
+      if (CacheRecord.isEnd(buffer, offset)) {
+        position += buffer.length - offset;
         continue;
       }
-      if (CacheRecord.isUnwritten(ring, offset)) {
+      if (CacheRecord.isUnwritten(buffer, offset)) {
         offsets[found++] = offset;
       }
-      position += CacheRecord.size(ring, offset);
+      position += CacheRecord.size(buffer, offset);
     }
     if (found != records) {
       throw new IllegalStateException(found + " unwritten records instead of " + records);
@@ -90,10 +90,10 @@ final class DirtySegment implements KvWrites {
 
   private long firstBytes(int offset) {
     int at = offset + CacheRecord.HEAD_BYTES;
-    int length = Math.min(SORTED_BYTES, CacheRecord.keyLength(ring, offset));
+    int length = Math.min(SORTED_BYTES, CacheRecord.keyLength(buffer, offset));
     long bytes = 0;
     for (int i = 0; i < SORTED_BYTES; i++) {
-      bytes = bytes << 8 | (i < length ? ring[at + i] & 0xFF : 0);
+      bytes = bytes << 8 | (i < length ? buffer[at + i] & 0xFF : 0);
     }
     return bytes;
   }
@@ -121,7 +121,7 @@ final class DirtySegment implements KvWrites {
   }
 
   private int compare(long left, long right, int[] offsets) {
-    int byKey = CacheRecord.compareKeys(ring, offsets[ordinal(left)], offsets[ordinal(right)]);
+    int byKey = CacheRecord.compareKeys(buffer, offsets[ordinal(left)], offsets[ordinal(right)]);
     return byKey != 0 ? byKey : Integer.compare(ordinal(left), ordinal(right));
   }
 

@@ -3,7 +3,7 @@ package dev.flotilla.kv.engine;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFullException;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
@@ -81,7 +81,7 @@ public final class InMemoryEngine implements KvEngine {
       makeRoom();
     }
     flushed = false;
-    writes.playInto((key, value) -> {
+    writes.replay((key, value) -> {
       if (KvEngine.isAbsent(value)) {
         entries.remove(key);
       } else {
@@ -96,7 +96,7 @@ public final class InMemoryEngine implements KvEngine {
       flush();
     } catch (EngineException e) {
       if (DiskFullException.isCauseOf(e)) {
-        throw new NoRoomException("no room to write (store " + directory + ")", e);
+        throw new NoSpaceException("no room to write (store " + directory + ")", e);
       }
       throw e;
     }
@@ -135,7 +135,7 @@ public final class InMemoryEngine implements KvEngine {
       entries = installed;
     } catch (IOException e) {
       if (DiskFullException.isCauseOf(e)) {
-        throw new NoRoomException("no room for the checkpoint " + source, e);
+        throw new NoSpaceException("no room for the checkpoint " + source, e);
       }
       throw new EngineException("cannot install the checkpoint " + source, e);
     }

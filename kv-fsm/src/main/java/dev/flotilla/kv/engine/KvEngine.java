@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every method throws {@link EngineException} when the disk fails; the engine is unusable
  * afterwards. When the disk is only full, a write or an install throws {@link
- * dev.flotilla.raft.fsm.NoRoomException}: nothing has changed, and reads still work. Neither side
+ * dev.flotilla.raft.fsm.NoSpaceException}: nothing has changed, and reads still work. Neither side
  * changes arrays that were passed or returned.
  */
 public interface KvEngine extends AutoCloseable {
@@ -52,7 +52,7 @@ public interface KvEngine extends AutoCloseable {
    *
    * @param durable called by any thread when they are durable; not called when the disk is full
    */
-  default void flushBehind(Runnable durable) {
+  default void flushAsync(Runnable durable) {
     flush();
     durable.run();
   }
@@ -90,6 +90,6 @@ public interface KvEngine extends AutoCloseable {
      * Passes keys and values to the sink in order; {@link KvEngine#ABSENT} deletes its key. May be
      * called repeatedly, with the same result.
      */
-    void playInto(BiConsumer<byte[], byte[]> sink);
+    void replay(BiConsumer<byte[], byte[]> sink);
   }
 }

@@ -3,7 +3,7 @@ package dev.flotilla.kv.engine;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.FileTree;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,11 +103,11 @@ public final class RocksDbEngine implements KvEngine {
     }
     // A new batch for each call, because a batch never shrinks its buffer.
     try (WriteBatch target = new WriteBatch()) {
-      writes.playInto((key, value) -> add(target, key, value));
+      writes.replay((key, value) -> add(target, key, value));
       writeWhenPossible(target);
     } catch (RocksDBException e) {
-      if (hasNoRoom(e)) {
-        throw new NoRoomException("no room to write (store " + directory + ")", e);
+      if (isOutOfSpace(e)) {
+        throw new NoSpaceException("no room to write (store " + directory + ")", e);
       }
       throw failed("cannot write", e);
     }
@@ -136,7 +136,7 @@ public final class RocksDbEngine implements KvEngine {
    * Whether the disk is full. RocksDB then accepts writes again by itself: every five seconds it
    * checks for free space of the size of its memtables. It does not detect quotas.
    */
-  private static boolean hasNoRoom(RocksDBException e) {
+  private static boolean isOutOfSpace(RocksDBException e) {
     Status status = e.getStatus();
     return status != null && status.getSubCode() == Status.SubCode.NoSpace;
   }
@@ -195,7 +195,7 @@ public final class RocksDbEngine implements KvEngine {
           next.getFileName());
     } catch (IOException | RocksDBException e) {
       if (!switching && DiskFullException.isCauseOf(e)) {
-        throw new NoRoomException("no room for the checkpoint " + source, e);
+        throw new NoSpaceException("no room for the checkpoint " + source, e);
       }
       throw failed("cannot install the checkpoint " + source, e);
     } finally {

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write-back cache: unwritten and recently used records in a ring buffer. It consists of a few
+ * A write-back cache: unwritten and recently used records in a circular buffer. It consists of a few
  * arrays without references, so that the garbage collector has nothing to trace and replaced
  * records leave no garbage.
  *
@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  *           │ used                 │                   │                   │ changed in place
  * </pre>
  *
- * Positions count bytes from the beginning and never wrap; the offset in the ring is the position
+ * Positions count bytes from the beginning and never wrap; the offset in the buffer is the position
  * modulo the capacity. A record is evicted by being overwritten, when its position is below {@code
  * head - capacity}. Reading a record in the older half copies it to the head. The active and the
- * frozen segment together are smaller than the ring, so unwritten records are never overwritten.
+ * frozen segment together are smaller than the buffer, so unwritten records are never overwritten.
  *
  * <p>The index is a table of positions in buckets of eight, each with some bits of its key's hash,
  * which avoids most comparisons with other keys. A full bucket drops its oldest entry; if that
@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
 final class WriteBackCache {
 
   /**
-   * The ring's size divided by a segment's size. The frozen and the active segment together take
-   * half of the ring.
+   * The buffer's size divided by a segment's size. The frozen and the active segment together take
+   * half of the buffer.
    */
-  private static final int SEGMENTS_PER_RING = 4;
+  private static final int SEGMENTS_PER_BUFFER = 4;
 
   private static final int WAYS = 8;
-  private static final int BYTES_PER_SLOT = 64;
+  private static final int BYTES_PER_CELL = 64;
   private static final int MIN_CAPACITY = 4 << 10;
   private static final int MAX_CAPACITY = 1 << 30;
   private static final int MAX_CHAINS = 1 << 12;
@@ -58,10 +58,10 @@ final class WriteBackCache {
   private static final long TAG_MASK = (1L << TAG_BITS) - 1;
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
-  private final byte[] ring;
+  private final byte[] buffer;
   private final int segmentBytes;
 
-  /** Position and tag per slot. Positions that are no longer in the ring count as empty. */
+  /** Position and tag per index cell. Positions that are no longer in the buffer count as empty. */
   private final long[] index;
 
   /** Positions of unwritten records that were dropped from a full bucket. Nearly always empty. */
@@ -82,20 +82,20 @@ final class WriteBackCache {
   private int unwritten;
 
   /**
-   * @param capacityBytes of the ring; index and chains take up to a quarter of that in addition
+   * @param capacityBytes of the buffer; index and chains take up to a quarter of that in addition
    */
   WriteBackCache(int capacityBytes) {
     if (capacityBytes < MIN_CAPACITY || capacityBytes > MAX_CAPACITY) {
       throw new IllegalArgumentException(
-          "a ring of %d bytes: %d to %d are expected"
+          "a buffer of %d bytes: %d to %d are expected"
               .formatted(capacityBytes, MIN_CAPACITY, MAX_CAPACITY));
     }
-    ring = new byte[capacityBytes / CacheRecord.ALIGNMENT * CacheRecord.ALIGNMENT];
-    segmentBytes = ring.length / SEGMENTS_PER_RING;
-    index = new long[Integer.highestOneBit(capacityBytes / BYTES_PER_SLOT - 1) * 2];
+    buffer = new byte[capacityBytes / CacheRecord.ALIGNMENT * CacheRecord.ALIGNMENT];
+    segmentBytes = buffer.length / SEGMENTS_PER_BUFFER;
+    index = new long[Integer.highestOneBit(capacityBytes / BYTES_PER_CELL - 1) * 2];
     chains = new long[Math.min(MAX_CHAINS, Integer.highestOneBit(capacityBytes / BYTES_PER_CHAIN))];
-    // Position 0, the initial value in index and chains, must be outside the ring.
-    head = 2L * ring.length;
+    // Position 0, the initial value in index and chains, must be outside the buffer.
+    head = 2L * buffer.length;
     activeFrom = frozenFrom = head;
   }
 
@@ -106,8 +106,8 @@ final class WriteBackCache {
     if (position == NOT_FOUND) {
       return null;
     }
-    byte[] value = CacheRecord.value(ring, offset(position));
-    if (position < head - ring.length / 2) {
+    byte[] value = CacheRecord.value(buffer, offset(position));
+    if (position < head - buffer.length / 2) {
       keep(key, hash, value);
     }
     return value;
@@ -124,7 +124,7 @@ final class WriteBackCache {
 
   private boolean keep(byte[] key, long hash, byte[] value) {
     int size = CacheRecord.size(key.length, value.length);
-    if (size > segmentBytes / SEGMENTS_PER_RING) {
+    if (size > segmentBytes / SEGMENTS_PER_BUFFER) {
       return true; // too large: would displace too many other records
     }
     if (!hasRoomFor(size) && !isFrozen() && unwritten == 0) {
@@ -157,27 +157,27 @@ final class WriteBackCache {
   void put(byte[] key, byte[] value) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
-    int room = value.length;
+    int capacity = value.length;
     if (position >= activeFrom) {
       int offset = offset(position);
-      if (CacheRecord.room(ring, offset) >= value.length) {
-        if (!CacheRecord.isUnwritten(ring, offset)) {
+      if (CacheRecord.capacity(buffer, offset) >= value.length) {
+        if (!CacheRecord.isUnwritten(buffer, offset)) {
           unwritten++;
         }
-        CacheRecord.replace(ring, offset, value);
+        CacheRecord.replace(buffer, offset, value);
         return;
       }
-      room += room / 2; // spare room, since the value is growing
+      capacity += capacity / 2; // spare room, since the value is growing
     }
-    append(key, hash, value, room, true);
+    append(key, hash, value, capacity, true);
     unwritten++;
   }
 
   /** Removes a key, whose record must not be unwritten. */
   void forget(byte[] key) {
-    int slot = find(key, XXH3.hashBytesToLong(key));
-    if (slot >= 0) {
-      index[slot] = 0;
+    int cell = find(key, XXH3.hashBytesToLong(key));
+    if (cell >= 0) {
+      index[cell] = 0;
     } else if (!overflow.isEmpty()) {
       overflow.remove(key);
     }
@@ -200,7 +200,7 @@ final class WriteBackCache {
     if (isFrozen()) {
       throw new IllegalStateException("a segment is frozen already");
     }
-    DirtySegment segment = new DirtySegment(ring, frozenFrom, head, unwritten);
+    DirtySegment segment = new DirtySegment(buffer, frozenFrom, head, unwritten);
     activeFrom = head;
     unwritten = 0;
     BitSet empty = frozenPrefixes;
@@ -230,26 +230,26 @@ final class WriteBackCache {
 
   /**
    * Iterates over all unwritten records, and some written ones, from a key on in the order of the
-   * keys. Deleted keys have the value {@link KvEngine#ABSENT}. The ring must not change meanwhile.
+   * keys. Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change meanwhile.
    */
   Iterator<Map.Entry<byte[], byte[]>> unwrittenFrom(byte[] from) {
     return new InOrder(from);
   }
 
-  private void append(byte[] key, long hash, byte[] value, int room, boolean isUnwritten) {
-    int size = CacheRecord.size(key.length, room);
+  private void append(byte[] key, long hash, byte[] value, int capacity, boolean isUnwritten) {
+    int size = CacheRecord.size(key.length, capacity);
     int offset = offset(head);
-    if (offset + size > ring.length) {
-      CacheRecord.writeEnd(ring, offset);
-      head += ring.length - offset; // records do not wrap around
+    if (offset + size > buffer.length) {
+      CacheRecord.writeEnd(buffer, offset);
+      head += buffer.length - offset; // records do not wrap around
       offset = 0;
     }
-    if (head + size - frozenFrom > ring.length) {
+    if (head + size - frozenFrom > buffer.length) {
       throw new IllegalStateException("unwritten records would be overwritten");
     }
     int prefix = CacheRecord.prefix(key);
     int chain = prefix & (chains.length - 1);
-    CacheRecord.write(ring, offset, key, value, room, isUnwritten, chains[chain]);
+    CacheRecord.write(buffer, offset, key, value, capacity, isUnwritten, chains[chain]);
     chains[chain] = head;
     activePrefixes.set(prefix);
     updateIndex(key, hash, head);
@@ -257,9 +257,9 @@ final class WriteBackCache {
   }
 
   private long locate(byte[] key, long hash) {
-    int slot = find(key, hash);
-    if (slot >= 0) {
-      return position(slot);
+    int cell = find(key, hash);
+    if (cell >= 0) {
+      return position(cell);
     }
     if (overflow.isEmpty()) {
       return NOT_FOUND;
@@ -271,36 +271,36 @@ final class WriteBackCache {
   private int find(byte[] key, long hash) {
     int bucket = bucket(hash);
     long tag = tag(hash);
-    for (int slot = bucket; slot < bucket + WAYS; slot++) {
-      if ((index[slot] & TAG_MASK) == tag
-          && position(slot) >= head - ring.length
-          && CacheRecord.isOf(ring, offset(position(slot)), key)) {
-        return slot;
+    for (int cell = bucket; cell < bucket + WAYS; cell++) {
+      if ((index[cell] & TAG_MASK) == tag
+          && position(cell) >= head - buffer.length
+          && CacheRecord.isOf(buffer, offset(position(cell)), key)) {
+        return cell;
       }
     }
     return -1;
   }
 
   private void updateIndex(byte[] key, long hash, long position) {
-    int slot = find(key, hash);
-    if (slot < 0) {
+    int cell = find(key, hash);
+    if (cell < 0) {
       if (!overflow.isEmpty() && overflow.replace(key, position) != null) {
         return;
       }
-      slot = oldest(bucket(hash));
-      long oldest = position(slot);
+      cell = oldest(bucket(hash));
+      long oldest = position(cell);
       if (oldest >= frozenFrom) {
-        overflow.put(CacheRecord.key(ring, offset(oldest)), oldest);
+        overflow.put(CacheRecord.key(buffer, offset(oldest)), oldest);
       }
     }
-    index[slot] = position << TAG_BITS | tag(hash);
+    index[cell] = position << TAG_BITS | tag(hash);
   }
 
   private int oldest(int bucket) {
     int oldest = bucket;
-    for (int slot = bucket + 1; slot < bucket + WAYS; slot++) {
-      if (index[slot] < index[oldest]) {
-        oldest = slot;
+    for (int cell = bucket + 1; cell < bucket + WAYS; cell++) {
+      if (index[cell] < index[oldest]) {
+        oldest = cell;
       }
     }
     return oldest;
@@ -314,12 +314,12 @@ final class WriteBackCache {
     return hash >>> -TAG_BITS;
   }
 
-  private long position(int slot) {
-    return index[slot] >>> TAG_BITS;
+  private long position(int cell) {
+    return index[cell] >>> TAG_BITS;
   }
 
   private int offset(long position) {
-    return (int) (position % ring.length);
+    return (int) (position % buffer.length);
   }
 
   private long activeBytes() {
@@ -376,14 +376,14 @@ final class WriteBackCache {
       long position = chains[prefix & (chains.length - 1)];
       while (position >= frozenFrom) {
         int offset = offset(position);
-        if (CacheRecord.prefix(ring, offset) == prefix) {
-          byte[] key = CacheRecord.key(ring, offset);
+        if (CacheRecord.prefix(buffer, offset) == prefix) {
+          byte[] key = CacheRecord.key(buffer, offset);
           if (Arrays.compareUnsigned(key, from) >= 0
               && locate(key, XXH3.hashBytesToLong(key)) == position) {
-            records.add(new SimpleImmutableEntry<>(key, CacheRecord.value(ring, offset)));
+            records.add(new SimpleImmutableEntry<>(key, CacheRecord.value(buffer, offset)));
           }
         }
-        position = CacheRecord.previous(ring, offset);
+        position = CacheRecord.previous(buffer, offset);
       }
     }
   }

@@ -1,7 +1,7 @@
 package dev.flotilla.kv.engine;
 
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -29,7 +29,7 @@ public final class WriteBackEngine implements KvEngine {
   private final KvEngine engine;
   private final Executor executor;
   private final int scannedPrefix;
-  private final WriteBackCache ring;
+  private final WriteBackCache cache;
   private final BiConsumer<byte[], byte[]> buffer = this::buffer;
 
   /** Unwritten records that are scanned frequently; deleted keys have the value ABSENT. */
@@ -60,13 +60,13 @@ public final class WriteBackEngine implements KvEngine {
     this.engine = engine;
     this.executor = executor;
     this.scannedPrefix = scannedPrefix;
-    this.ring = new WriteBackCache(bytes / 5 * 4);
+    this.cache = new WriteBackCache(bytes / 5 * 4);
   }
 
   @Override
   public byte @Nullable [] get(byte[] key) {
     checkOpen();
-    byte[] cached = isScanned(key) ? inTrees(key) : ring.get(key);
+    byte[] cached = isScanned(key) ? inTrees(key) : cache.get(key);
     if (cached != null) {
       return KvEngine.isAbsent(cached) ? null : cached;
     }
@@ -78,10 +78,10 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   private void keep(byte[] key, byte[] value) {
-    if (!ring.keep(key, value)) {
+    if (!cache.keep(key, value)) {
       releaseIfWritten();
       if (backgroundWrite == null) {
-        startBackgroundWrite(); // a few unwritten records must not prevent the ring from caching
+        startBackgroundWrite(); // a few unwritten records must not prevent reads from being cached
                                 // reads
       }
     }
@@ -104,13 +104,13 @@ public final class WriteBackEngine implements KvEngine {
   private void scanFrozenTree(byte[] from, Visitor visitor) {
     MergingIterator.scan(
         frozenTree.tailMap(from, true).entrySet().iterator(),
-        aboveRing -> scanRing(from, aboveRing),
+        aboveCache -> scanCache(from, aboveCache),
         visitor);
   }
 
-  private void scanRing(byte[] from, Visitor visitor) {
+  private void scanCache(byte[] from, Visitor visitor) {
     MergingIterator.scan(
-        ring.unwrittenFrom(from), aboveEngine -> engine.scan(from, aboveEngine), visitor);
+        cache.unwrittenFrom(from), aboveEngine -> engine.scan(from, aboveEngine), visitor);
   }
 
   @Override
@@ -120,22 +120,22 @@ public final class WriteBackEngine implements KvEngine {
       return;
     }
     Size size = new Size();
-    writes.playInto(size);
-    if (!ring.couldHold(size.maxBytes())) {
+    writes.replay(size);
+    if (!cache.couldHold(size.maxBytes())) {
       writeThrough(writes);
       return;
     }
     releaseIfWritten();
-    if (!ring.hasRoomFor(treeBytes + size.maxBytes())) {
+    if (!cache.hasRoomFor(treeBytes + size.maxBytes())) {
       awaitBackgroundWrite();
       startBackgroundWrite();
     }
-    writes.playInto(buffer);
+    writes.replay(buffer);
   }
 
   private void buffer(byte[] key, byte[] value) {
     if (!isScanned(key)) {
-      ring.put(key, value);
+      cache.put(key, value);
       return;
     }
     byte[] replaced = tree.put(key, value);
@@ -149,7 +149,7 @@ public final class WriteBackEngine implements KvEngine {
   private void writeThrough(KvWrites writes) {
     writeAll();
     engine.write(writes);
-    writes.playInto((key, _) -> ring.forget(key));
+    writes.replay((key, _) -> cache.forget(key));
   }
 
   @Override
@@ -160,7 +160,7 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
-  public void flushBehind(Runnable durable) {
+  public void flushAsync(Runnable durable) {
     checkOpen();
     releaseIfWritten();
     if (backgroundWrite != null && flushCallback == null) {
@@ -187,12 +187,12 @@ public final class WriteBackEngine implements KvEngine {
     if (backgroundWrite != null) {
       backgroundWrite.abandon();
       // Kept for a retry, in case the install fails and the old content stays.
-      backgroundWrite = backgroundWrite.again();
+      backgroundWrite = backgroundWrite.retry();
     }
     engine.install(directory);
     backgroundWrite = null;
     flushCallback = null;
-    ring.clear();
+    cache.clear();
     tree = newTree();
     frozenTree = newTree();
     treeBytes = 0;
@@ -214,7 +214,7 @@ public final class WriteBackEngine implements KvEngine {
    * progress.
    */
   private void startBackgroundWrite() {
-    DirtySegment segment = ring.freeze();
+    DirtySegment segment = cache.freeze();
     frozenTree = tree;
     tree = newTree();
     treeBytes = 0;
@@ -225,7 +225,7 @@ public final class WriteBackEngine implements KvEngine {
 
   /** Releases the frozen records if their write has ended, or throws its exception. */
   private void releaseIfWritten() {
-    if (backgroundWrite != null && backgroundWrite.isOver()) {
+    if (backgroundWrite != null && backgroundWrite.isDone()) {
       awaitBackgroundWrite();
     }
   }
@@ -233,7 +233,7 @@ public final class WriteBackEngine implements KvEngine {
   /**
    * Waits for the background write.
    *
-   * @throws NoRoomException when the disk is full; the write is kept and retried later
+   * @throws NoSpaceException when the disk is full; the write is kept and retried later
    */
   private void awaitBackgroundWrite() {
     if (backgroundWrite == null) {
@@ -241,18 +241,18 @@ public final class WriteBackEngine implements KvEngine {
     }
     try {
       backgroundWrite.await();
-    } catch (NoRoomException e) {
-      backgroundWrite = backgroundWrite.again();
+    } catch (NoSpaceException e) {
+      backgroundWrite = backgroundWrite.retry();
       throw e;
     }
     backgroundWrite = null;
-    ring.release();
+    cache.release();
     frozenTree = newTree();
   }
 
   private void writeAll() {
     awaitBackgroundWrite();
-    if (ring.hasUnwritten() || !tree.isEmpty()) {
+    if (cache.hasUnwritten() || !tree.isEmpty()) {
       startBackgroundWrite();
       awaitBackgroundWrite();
     }
@@ -280,8 +280,8 @@ public final class WriteBackEngine implements KvEngine {
     }
 
     @Override
-    public void playInto(BiConsumer<byte[], byte[]> sink) {
-      segment.playInto(sink);
+    public void replay(BiConsumer<byte[], byte[]> sink) {
+      segment.replay(sink);
       tree.forEach(sink);
     }
   }

@@ -3,7 +3,7 @@ package dev.flotilla.kv.state;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.ArrayList;
@@ -103,7 +103,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     }
     try {
       state.commit(position);
-    } catch (NoRoomException e) {
+    } catch (NoSpaceException e) {
       // Nothing has reached the engine, so reload its state. The caller applies these entries
       // again.
       state.discardStaged();
@@ -144,10 +144,10 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   @Override
-  public final AppliedPosition flushBehind() {
+  public final AppliedPosition flushAsync() {
     checkUsable();
     AppliedPosition position = state.applied();
-    engine.flushBehind(() -> durable = position);
+    engine.flushAsync(() -> durable = position);
     return durable;
   }
 
@@ -164,7 +164,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     failed = true;
     try {
       engine.install(directory);
-    } catch (NoRoomException e) {
+    } catch (NoSpaceException e) {
       failed = false;
       throw e;
     }

@@ -84,7 +84,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   @Override
-  public void playInto(BiConsumer<byte[], byte[]> sink) {
+  public void replay(BiConsumer<byte[], byte[]> sink) {
     staged.forEach(sink);
   }
 

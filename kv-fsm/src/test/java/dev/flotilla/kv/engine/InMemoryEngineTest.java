@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.raft.env.SimulatedDisk;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -73,7 +73,7 @@ class InMemoryEngineTest extends SimulatedDiskContract {
     engine.write(new KvBatch().put(bytes("b"), new byte[900]));
     disk.setQuotaBytes(500);
     KvBatch third = new KvBatch().delete(bytes("a")).put(bytes("c"), new byte[900]);
-    assertThatThrownBy(() -> engine.write(third)).isInstanceOf(NoRoomException.class);
+    assertThatThrownBy(() -> engine.write(third)).isInstanceOf(NoSpaceException.class);
     assertThat(engine.get(bytes("a"))).hasSize(900);
     assertThat(engine.get(bytes("c"))).isNull();
     assertThat(disk.usableBytes()).isEqualTo(500);
@@ -98,7 +98,7 @@ class InMemoryEngineTest extends SimulatedDiskContract {
     long used = Long.MAX_VALUE - disk.usableBytes();
     disk.setQuotaBytes(used + 4_000);
     assertThatThrownBy(() -> engine.install("snapshots/received"))
-        .isInstanceOf(NoRoomException.class);
+        .isInstanceOf(NoSpaceException.class);
     assertThat(engine.get(bytes("old"))).isNotNull();
     disk.setQuotaBytes(Long.MAX_VALUE);
     engine.install("snapshots/received");

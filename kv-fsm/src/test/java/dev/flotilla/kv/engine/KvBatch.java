@@ -25,7 +25,7 @@ public final class KvBatch implements KvWrites {
   }
 
   @Override
-  public void playInto(BiConsumer<byte[], byte[]> sink) {
+  public void replay(BiConsumer<byte[], byte[]> sink) {
     writes.forEach(write -> sink.accept(write.getKey(), write.getValue()));
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.raft.env.SimulatedDisk;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -78,7 +78,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
     try (KvEngine engine = writeBack(new InMemoryEngine(small, "elsewhere", 1_000))) {
       small.setQuotaBytes(500);
       int accepted = 0;
-      NoRoomException refusal = null;
+      NoSpaceException refusal = null;
       while (refusal == null) {
         KvBatch batch =
             new KvBatch()
@@ -88,7 +88,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
         try {
           engine.write(batch);
           accepted++;
-        } catch (NoRoomException e) {
+        } catch (NoSpaceException e) {
           refusal = e;
         }
         assertThat(accepted).as("accepted without room").isLessThan(1_000);
@@ -96,7 +96,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
       assertThat(engine.get(bytes("count"))).isEqualTo(bytes(Integer.toString(accepted)));
       assertThat(engine.get(bytes("last"))).isEqualTo(bytes(Integer.toString(accepted)));
       assertThat(engine.get(bytes("filling-" + accepted))).isNull();
-      assertThatThrownBy(engine::flush).isInstanceOf(NoRoomException.class);
+      assertThatThrownBy(engine::flush).isInstanceOf(NoSpaceException.class);
 
       small.setQuotaBytes(1 << 20);
       engine.write(new KvBatch().put(bytes("count"), bytes("more")));

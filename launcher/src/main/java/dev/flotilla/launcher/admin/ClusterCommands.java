@@ -67,7 +67,7 @@ public interface ClusterCommands {
       return balancerStatus(groups, options);
     }
     try (ClusterConnection cluster = options.connect(timeout, hash)) {
-      ClusterTable table = new ClusterTable(cluster.config(), cluster.look(), hash);
+      ClusterTable table = new ClusterTable(cluster.config(), cluster.fetchView(), hash);
       options.print(
           terminal(), table.document(), table.text(terminal(), options.cluster().argument()));
       if (cluster.config().isInsecure()) {
@@ -252,7 +252,7 @@ public interface ClusterCommands {
     Deque<String> shown = new ArrayDeque<>();
     try (ClusterConnection cluster = options.connect(Duration.ofMillis(900), false)) {
       for (long polls = 1; count == 0 || polls <= count; polls++) {
-        ClusterView view = cluster.look();
+        ClusterView view = cluster.fetchView();
         ClusterTable table = new ClusterTable(cluster.config(), view, false);
         serves = table.isServing();
         // The first view contains all events from before the command started.

@@ -31,14 +31,14 @@ public final class ClusterOptions {
   /**
    * Connects to the cluster's nodes.
    *
-   * @param timeout time limit for one {@link ClusterConnection#look}
+   * @param timeout time limit for one {@link ClusterConnection#fetchView}
    * @throws CommandFailure when no cluster runs from the data directory
    */
   ClusterConnection connect(Duration timeout, boolean stateHash) {
     ClusterConnection connection = new ClusterConnection(cluster.config(), timeout, stateHash);
     if (cluster.file().isEmpty()
         && ClusterFile.read(cluster.directory()).isEmpty()
-        && connection.look().nodes().stream().noneMatch(ClusterView.Node::answers)) {
+        && connection.fetchView().nodes().stream().noneMatch(ClusterView.Node::answers)) {
       connection.close();
       throw cluster.noCluster();
     }

@@ -78,7 +78,7 @@ public final class InitCommand implements Callable<Integer> {
       boolean isNew = !awaitNodes(config, cluster);
       if (isNew) {
         requireSameClusterFile(config, cluster);
-        Optional<String> elsewhere = groupThatLivesElsewhere(config, cluster.look());
+        Optional<String> elsewhere = groupHeldOnlyByLaterMembers(config, cluster.fetchView());
         if (elsewhere.isPresent()) {
           throw refused(
               "The group %s has data, but its initial members have lost theirs."
@@ -113,7 +113,7 @@ public final class InitCommand implements Callable<Integer> {
       throws InterruptedException {
     ClusterView last =
         Poller.SYSTEM.poll(
-            cluster::look,
+            cluster::fetchView,
             view -> noneLeft("waiting for ", missing(config, view)) || isInitialised(config, view),
             timeout,
             PAUSE_MILLIS);
@@ -198,7 +198,7 @@ public final class InitCommand implements Callable<Integer> {
    * Bootstrapping the initial members would create a second copy of the group with its own leader
    * (H50). That cannot happen while one initial member still has its data.
    */
-  static Optional<String> groupThatLivesElsewhere(ClusterConfig config, ClusterView view) {
+  static Optional<String> groupHeldOnlyByLaterMembers(ClusterConfig config, ClusterView view) {
     return config.groups().stream()
         .filter(group -> view.group(group.id()).filter(g -> g.commitIndex() > 0).isPresent())
         .filter(group ->
@@ -246,7 +246,7 @@ public final class InitCommand implements Callable<Integer> {
       throws InterruptedException {
     List<String> without =
         Poller.SYSTEM.poll(
-            () -> leaderless(config, cluster.look()),
+            () -> leaderless(config, cluster.fetchView()),
             groups -> noneLeft("waiting for leaders of ", groups),
             timeout,
             PAUSE_MILLIS);

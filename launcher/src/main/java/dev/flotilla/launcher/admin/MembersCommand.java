@@ -83,7 +83,7 @@ public final class MembersCommand implements Callable<Integer> {
           @Nullable String group) {
     String wanted = group == null ? null : options.cluster().config().groupNamed(group).name();
     try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, false)) {
-      ClusterView view = cluster.look().only(wanted);
+      ClusterView view = cluster.fetchView().only(wanted);
       ClusterConfig config = cluster.config();
       Diagnosis diagnosis = view.diagnosis();
       Map<String, @Nullable Object> document =

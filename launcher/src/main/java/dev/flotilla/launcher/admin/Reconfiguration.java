@@ -123,7 +123,7 @@ final class Reconfiguration implements AutoCloseable {
    */
   Reconfiguration remove(String name) {
     removed = node(name);
-    Group now = look();
+    Group now = fetchGroup();
     // An earlier, interrupted replacement may have removed the node already.
     boolean wasReplaced = added != 0 && isVoter(now, added);
     if (!now.members().isEmpty() && now.member(removed).isEmpty() && !wasReplaced) {
@@ -148,8 +148,8 @@ final class Reconfiguration implements AutoCloseable {
     return id;
   }
 
-  private Group look() {
-    return cluster.look().group(group.id()).orElseThrow();
+  private Group fetchGroup() {
+    return cluster.fetchView().group(group.id()).orElseThrow();
   }
 
   private static boolean isVoter(Group members, int node) {
@@ -189,7 +189,7 @@ final class Reconfiguration implements AutoCloseable {
     long leaderDeadline = System.nanoTime() + leaderTimeout.toNanos();
     boolean asked = false;
     while (true) {
-      Group now = look();
+      Group now = fetchGroup();
       Member leader = now.leader();
       if (leader != null) {
         if (isComplete(now)) {
@@ -197,7 +197,7 @@ final class Reconfiguration implements AutoCloseable {
           return ExitCode.DONE;
         }
         if (sendChange(leader, catchUp, Duration.ofNanos(deadline - System.nanoTime()))) {
-          printDone(look());
+          printDone(fetchGroup());
           return ExitCode.DONE;
         }
         asked = true;
@@ -251,7 +251,7 @@ final class Reconfiguration implements AutoCloseable {
     if (refusal.getLeader() != 0) {
       return refusal.getLeader() != asked.node().id();
     }
-    Member leader = look().leader();
+    Member leader = fetchGroup().leader();
     return leader == null || leader.node().id() != asked.node().id();
   }
 

@@ -54,7 +54,7 @@ public final class StateComparison {
     // During the pause, followers learn the latest commit index and apply up to it.
     return Poller.SYSTEM.until(
         () -> {
-          add(cluster.config(), cluster.look());
+          add(cluster.config(), cluster.fetchView());
           return isComplete();
         },
         timeout,

@@ -34,7 +34,7 @@ public final class ClusterConnection implements AutoCloseable {
   private final AtomicBoolean looked = new AtomicBoolean();
 
   /**
-   * @param timeout time limit for one {@link #look}
+   * @param timeout time limit for one {@link #fetchView}
    * @param stateHash whether replicas hash their state, which reads all of it
    * @throws CommandFailure when the cluster uses TLS and the admin certificate is missing
    */
@@ -68,15 +68,15 @@ public final class ClusterConnection implements AutoCloseable {
    * Requests the status of all nodes in parallel. The first call retries once after a timeout: on a
    * busy machine, loading classes and connecting can take that long and would look like an outage.
    */
-  public ClusterView look() {
+  public ClusterView fetchView() {
     boolean first = !looked.getAndSet(true);
     long startNanos = System.nanoTime();
-    ClusterView view = lookOnce();
-    return first && System.nanoTime() - startNanos >= timeout.toNanos() ? lookOnce() : view;
+    ClusterView view = fetchViewOnce();
+    return first && System.nanoTime() - startNanos >= timeout.toNanos() ? fetchViewOnce() : view;
   }
 
-  private ClusterView lookOnce() {
-    return monitor.look(groups, config.grpcAddresses().values()).join();
+  private ClusterView fetchViewOnce() {
+    return monitor.fetchView(groups, config.grpcAddresses().values()).join();
   }
 
   /** The status of the node at a gRPC address; empty when it does not answer in time. */

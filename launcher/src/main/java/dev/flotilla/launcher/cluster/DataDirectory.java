@@ -186,8 +186,8 @@ public final class DataDirectory {
 
   /** Fails if the flags ask for different KV groups or members than the stored cluster has. */
   private void requireSameShape(ClusterConfig stored, ClusterConfig wanted) {
-    String storedShape = shape(stored);
-    String wantedShape = shape(wanted);
+    String storedShape = describeLayout(stored);
+    String wantedShape = describeLayout(wanted);
     if (!storedShape.equals(wantedShape)) {
       throw CommandFailure.badConfiguration(
           "%s holds cluster %s with %s, but the flags ask for %s."
@@ -209,7 +209,7 @@ public final class DataDirectory {
     return nodes == replicaNodes.size() ? "" : " --nodes " + nodes;
   }
 
-  private static String shape(ClusterConfig config) {
+  private static String describeLayout(ClusterConfig config) {
     return config.groups(GroupKind.KV).stream()
         .map(group -> group.name() + " = " + members(config, group))
         .collect(Collectors.joining(", "));

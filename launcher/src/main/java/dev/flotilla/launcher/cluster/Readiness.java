@@ -25,7 +25,7 @@ public record Readiness(ClusterView view, List<String> missing) {
   }
 
   /** What keeps the cluster from being ready, as in {@code g1: 1 of 3 voters answers; start n2}. */
-  public String why() {
+  public String notReadyReason() {
     List<String> findings =
         view.diagnosis().findings().stream()
             .filter(finding -> finding.severity() == Severity.BAD)
@@ -48,7 +48,7 @@ public record Readiness(ClusterView view, List<String> missing) {
     long deadline = System.nanoTime() + timeout.toNanos();
     try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
       while (true) {
-        Readiness found = of(config, cluster.look());
+        Readiness found = of(config, cluster.fetchView());
         if (found.serves() || cancelled.getAsBoolean() || System.nanoTime() - deadline >= 0) {
           return found;
         }

@@ -53,7 +53,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       @Setting List<String> read,
       @Setting List<String> write) {}
 
-  AccessTable toTable(KeyPlaces places) {
+  AccessTable toTable(KeyLocations places) {
     AccessTable.Builder table = AccessTable.newBuilder().setEnabled(true);
     Set<String> roleNames = new HashSet<>(Set.of(ROOT));
     for (RoleEntry role : roles) {
@@ -90,7 +90,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
         .setRangeEnd(KeyInterval.afterPrefix(start));
   }
 
-  private static User user(UserEntry entry, Set<String> roleNames, String path, KeyPlaces places) {
+  private static User user(UserEntry entry, Set<String> roleNames, String path, KeyLocations places) {
     User.Builder user =
         User.newBuilder().setName(entry.name).setOperationsPerSecond(entry.operationsPerSecond);
     for (String role : entry.roles) {

@@ -53,7 +53,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
 
   static AccessRules parse(Path file, String text) {
     String name = file.toString();
-    KeyPlaces places = new KeyPlaces(name);
+    KeyLocations places = new KeyLocations(name);
     return new AccessRules(
         new ConfigBinder(YamlTree.parse(name, text), Overrides.none(), places)
             .bind(AccessDocument.class)

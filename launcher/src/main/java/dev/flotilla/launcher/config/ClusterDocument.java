@@ -104,7 +104,7 @@ public record ClusterDocument(
           config.audit().required());
     }
 
-    ClusterConfig.Balancer toConfig(Path base, KeyPlaces places) {
+    ClusterConfig.Balancer toConfig(Path base, KeyLocations places) {
       return new ClusterConfig.Balancer(
           reachable(http, "balancer.http", places),
           etcd,
@@ -153,7 +153,7 @@ public record ClusterDocument(
    *
    * @param base the folder that relative paths refer to
    */
-  ClusterConfig toConfig(Path base, KeyPlaces places) {
+  ClusterConfig toConfig(Path base, KeyLocations places) {
     checkName(cluster, "cluster", places);
     Path directory = dataDir == null ? base : base.resolve(dataDir).normalize();
     Map<String, Integer> nodeIds = new LinkedHashMap<>();
@@ -220,7 +220,7 @@ public record ClusterDocument(
     return config;
   }
 
-  private static void checkEtcdPorts(ClusterConfig config, KeyPlaces places) {
+  private static void checkEtcdPorts(ClusterConfig config, KeyLocations places) {
     if (config.balancer().etcd() != null && config.etcdGroup().isEmpty()) {
       throw places.error("balancer.etcd", "there is no group of the kind mvcc to serve");
     }
@@ -246,7 +246,7 @@ public record ClusterDocument(
    * The default {@code meta} group, on the nodes of the group with the lowest id. The choice
    * depends on ids, so that reordering the file does not move {@code meta} away from its data.
    */
-  private static Group meta(List<Group> groups, Map<String, Integer> groupIds, KeyPlaces places) {
+  private static Group meta(List<Group> groups, Map<String, Integer> groupIds, KeyLocations places) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {
       if (group.getKey().equals(GroupView.META)) {
         throw places.error(
@@ -268,7 +268,7 @@ public record ClusterDocument(
     return number.find() ? Integer.parseInt(number.group()) : 0;
   }
 
-  private static void checkName(String name, String path, KeyPlaces places) {
+  private static void checkName(String name, String path, KeyLocations places) {
     if (!NAME.matcher(name).matches()) {
       throw places.error(
           path, "expected a name of letters, digits, dots and dashes, found \"" + name + "\"");
@@ -284,7 +284,7 @@ public record ClusterDocument(
       String name,
       @Nullable Integer given,
       String list,
-      KeyPlaces places) {
+      KeyLocations places) {
     String path = list + "." + name;
     checkName(name, path + ".name", places);
     int id = given != null ? given : idOf(name);
@@ -308,7 +308,7 @@ public record ClusterDocument(
   }
 
   private static List<Integer> ids(
-      List<String> names, Map<String, Integer> known, String what, String path, KeyPlaces places) {
+      List<String> names, Map<String, Integer> known, String what, String path, KeyLocations places) {
     List<Integer> ids = new ArrayList<>();
     for (String name : names) {
       Integer id = known.get(name);
@@ -324,7 +324,7 @@ public record ClusterDocument(
     return List.copyOf(ids);
   }
 
-  private static Endpoint http(NodeEntry node, KeyPlaces places) {
+  private static Endpoint http(NodeEntry node, KeyLocations places) {
     if (node.http != null) {
       return node.http;
     }
@@ -338,7 +338,7 @@ public record ClusterDocument(
     return Endpoint.of(new HostPort(grpc.host(), port));
   }
 
-  private static Endpoint reachable(Endpoint endpoint, String path, KeyPlaces places) {
+  private static Endpoint reachable(Endpoint endpoint, String path, KeyLocations places) {
     if (endpoint.advertise().isWildcard()) {
       throw places.error(
           path,
@@ -349,7 +349,7 @@ public record ClusterDocument(
     return endpoint;
   }
 
-  private static void rejectSharedAddresses(ClusterConfig config, KeyPlaces places) {
+  private static void rejectSharedAddresses(ClusterConfig config, KeyLocations places) {
     Map<String, HostPort> sockets = new LinkedHashMap<>();
     for (Node node : config.nodes()) {
       sockets.put("nodes." + node.name() + ".grpc", node.grpc().advertise());

@@ -70,7 +70,7 @@ public final class ClusterYaml {
   public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
     YamlTree.Parsed file = YamlTree.parse(name, text);
     expandTlsSection(file.root());
-    KeyPlaces places = new KeyPlaces(name);
+    KeyLocations places = new KeyLocations(name);
     ConfigBinder binder = new ConfigBinder(file, overrides, places);
     return file.root().has("peers")
         ? binder.bind(PeersDocument.class).toCluster().toConfig(base, places)
@@ -97,7 +97,7 @@ public final class ClusterYaml {
 
   /** The record with the default of every key. */
   static <T> T defaults(Class<T> type) {
-    return new ConfigBinder(YamlTree.parse("", "{}"), Overrides.none(), new KeyPlaces(""))
+    return new ConfigBinder(YamlTree.parse("", "{}"), Overrides.none(), new KeyLocations(""))
         .bind(type);
   }
 

@@ -41,9 +41,9 @@ final class ConfigBinder {
 
   private final YamlTree.Parsed file;
   private final Overrides overrides;
-  private final KeyPlaces places;
+  private final KeyLocations places;
 
-  ConfigBinder(YamlTree.Parsed file, Overrides overrides, KeyPlaces places) {
+  ConfigBinder(YamlTree.Parsed file, Overrides overrides, KeyLocations places) {
     this.file = file;
     this.overrides = overrides;
     this.places = places;

@@ -21,13 +21,13 @@ public record JwtSection(String issuer, String audience, String keys, @Nullable 
     return new JwtSection(options.issuer(), options.audience(), written, options.rolesClaim());
   }
 
-  JwtOptions toOptions(Path base, KeyPlaces places) {
+  JwtOptions toOptions(Path base, KeyLocations places) {
     return new JwtOptions(
         issuer, audience, source(base, places), rolesClaim == null ? "roles" : rolesClaim);
   }
 
   /** Rejects plain HTTP, because an attacker on the network could substitute the keys. */
-  private URI source(Path base, KeyPlaces places) {
+  private URI source(Path base, KeyLocations places) {
     ConfigException invalid =
         places.error(
             "balancer.jwt.keys", "expected a file or an https:// URL, found \"" + keys + "\"");

@@ -186,7 +186,7 @@ public final class ImportCommand implements Callable<Integer> {
     StopSignals signals = StopSignals.install();
     terminal.line("Changes follow. Ctrl-C copies the last ones and exits.");
     long reported = 0;
-    while (!signals.isAsked()) {
+    while (!signals.isRequested()) {
       follower.follow(POLL_INTERVAL);
       if (copy.changes() > reported) {
         reported = copy.changes();

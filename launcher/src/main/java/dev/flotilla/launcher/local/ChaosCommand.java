@@ -42,7 +42,7 @@ public final class ChaosCommand implements Runnable {
   public static CommandLine commandLine(Terminal terminal) {
     CommandLine chaos = new CommandLine(new ChaosCommand());
     for (LocalNodes.Action action : LocalNodes.Action.values()) {
-      CommandLine each = new CommandLine(new Act(terminal, action));
+      CommandLine each = new CommandLine(new FaultCommand(terminal, action));
       each.setCommandName(action.text());
       each.getCommandSpec().usageMessage().description(description(action));
       chaos.addSubcommand(action.text(), each);
@@ -67,7 +67,7 @@ public final class ChaosCommand implements Runnable {
   }
 
   @Command
-  static final class Act implements Callable<Integer> {
+  static final class FaultCommand implements Callable<Integer> {
     @Mixin private ClusterOption clusterOption = new ClusterOption();
 
     @Mixin private OutputOption output = new OutputOption();
@@ -78,7 +78,7 @@ public final class ChaosCommand implements Runnable {
     private final Terminal terminal;
     private final LocalNodes.Action action;
 
-    Act(Terminal terminal, LocalNodes.Action action) {
+    FaultCommand(Terminal terminal, LocalNodes.Action action) {
       this.terminal = terminal;
       this.action = action;
     }

@@ -165,15 +165,15 @@ final class DemoTour {
     terminal.line(terminal.bold(++step + ". " + what) + terminal.dim("   $ " + command));
   }
 
-  private ClusterView look() {
+  private ClusterView fetchView() {
     try (ClusterConnection cluster = new ClusterConnection(config, REQUEST_TIMEOUT, false)) {
-      return cluster.look();
+      return cluster.fetchView();
     }
   }
 
   private void table() {
     terminal.line();
-    terminal.line(new ClusterTable(config, look(), false).text(terminal, ""));
+    terminal.line(new ClusterTable(config, fetchView(), false).text(terminal, ""));
   }
 
   private KvClient.Answer put(String key, String value) {
@@ -185,7 +185,7 @@ final class DemoTour {
   }
 
   private String leaderOf(String group) {
-    return look()
+    return fetchView()
         .group(config.groupNamed(group).id())
         .map(ClusterView.Group::leader)
         .map(leader -> config.nodeName(leader.node().id()))
@@ -194,7 +194,7 @@ final class DemoTour {
 
   private boolean hasCaughtUp(String node) {
     int id = config.node(node).orElseThrow().id();
-    return look().groups().stream()
+    return fetchView().groups().stream()
         .allMatch(group -> group.member(id).map(member -> isCurrent(group, member)).orElse(true));
   }
 

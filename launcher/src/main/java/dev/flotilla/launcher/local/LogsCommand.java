@@ -79,7 +79,7 @@ public final class LogsCommand implements Callable<Integer> {
   private final Supplier<BooleanSupplier> stopping;
 
   public LogsCommand(Terminal terminal) {
-    this(terminal, Thread::sleep, () -> StopSignals.install()::isAsked);
+    this(terminal, Thread::sleep, () -> StopSignals.install()::isRequested);
   }
 
   /**
@@ -115,8 +115,8 @@ public final class LogsCommand implements Callable<Integer> {
   }
 
   private void follow(LogSession session) throws IOException, InterruptedException {
-    BooleanSupplier isAsked = stopping.get();
-    while (!isAsked.getAsBoolean()) {
+    BooleanSupplier isRequested = stopping.get();
+    while (!isRequested.getAsBoolean()) {
       List<LogLine> newLines = session.poll();
       print(session, newLines);
       if (terminal.out().checkError()) {

@@ -15,7 +15,7 @@ import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.launcher.node.NodeInstance;
 import dev.flotilla.launcher.node.NodeResources;
 import dev.flotilla.launcher.node.PrivateDirectory;
-import dev.flotilla.launcher.node.ProcessEnd;
+import dev.flotilla.launcher.node.ProcessTerminator;
 import dev.flotilla.launcher.node.StopSignals;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.SetOption;
@@ -184,7 +184,7 @@ public final class NodeCommand implements Callable<Integer> {
                   ProcessHandle.current().pid()));
       printJoinAdvice(self);
       printLostGroups(lost);
-      while (!signals.awaitOr(instance.toldToBegin())) {
+      while (!signals.awaitOr(instance.bootstrapRequested())) {
         instance.shutdown(STOP_MILLIS);
         instance = start(cluster, self, resources);
         terminal.line(self.name() + " received flotilla init and starts its groups.");
@@ -201,7 +201,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   private NodeInstance start(
       ClusterConfig cluster, ClusterConfig.Node self, NodeResources resources) throws IOException {
-    return new NodeInstance(cluster, self, resources, chaos, new ProcessEnd(self.name()));
+    return new NodeInstance(cluster, self, resources, chaos, new ProcessTerminator(self.name()));
   }
 
   private void printLostGroups(List<ClusterConfig.Group> lost) {

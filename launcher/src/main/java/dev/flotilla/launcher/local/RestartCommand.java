@@ -84,13 +84,13 @@ public final class RestartCommand implements Callable<Integer> {
                     "Name its folder with --cluster."));
     ClusterConfig config = clusterOption.config(Overrides.none());
     try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
-      String problem = problem(cluster.look());
+      String problem = problem(cluster.fetchView());
       if (!problem.isEmpty()) {
         throw CommandFailure.noQuorum(problem + ".", "Nothing was restarted. See flotilla status.");
       }
       LocalCluster nodes = new LocalCluster(clusterOption.directory());
       for (ClusterFile.NodeEntry node : running.nodes()) {
-        restart(nodes, node.name(), () -> problem(cluster.look()));
+        restart(nodes, node.name(), () -> problem(cluster.fetchView()));
       }
     }
     terminal.line("All %d nodes are restarted.".formatted(running.nodes().size()));

@@ -66,7 +66,7 @@ public final class StartCommand implements Callable<Integer> {
   @Mixin private OutputOption output = new OutputOption();
 
   private final Terminal terminal;
-  private final Outside outside;
+  private final Dependencies dependencies;
 
   /** Starts a process that outlives this one. */
   @FunctionalInterface
@@ -79,35 +79,35 @@ public final class StartCommand implements Callable<Integer> {
    *
    * @param script the start script; null = unknown
    */
-  record Outside(
+  record Dependencies(
       @Nullable String script, Starter starter, RunningLauncher.Locks locks, Poller poller) {}
 
   public StartCommand(Terminal terminal) {
     this(
         terminal,
-        new Outside(
+        new Dependencies(
             StartScript.path(),
             StartScript::startDetached,
             RunningLauncher::lockHolder,
             Poller.SYSTEM));
   }
 
-  StartCommand(Terminal terminal, Outside outside) {
+  StartCommand(Terminal terminal, Dependencies dependencies) {
     this.terminal = terminal;
-    this.outside = outside;
+    this.dependencies = dependencies;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    long startNanos = outside.poller().nanoTime();
+    long startNanos = dependencies.poller().nanoTime();
     up.overrides(); // fails when an argument is not KEY=VALUE
     LocalLayout layout = up.layout();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
     Path log = directory.path().resolve("logs").resolve(OUTPUT);
-    Optional<RunningLauncher> running = RunningLauncher.find(directory.path(), outside.locks());
+    Optional<RunningLauncher> running = RunningLauncher.find(directory.path(), dependencies.locks());
     ClusterFile file =
         running.isPresent() ? alreadyRunning(running.get()) : start(layout, directory, log);
-    long millis = (outside.poller().nanoTime() - startNanos) / 1_000_000;
+    long millis = (dependencies.poller().nanoTime() - startNanos) / 1_000_000;
     ReadyScreen screen = new ReadyScreen(file, directory.path());
     if (output.json()) {
       Map<String, @Nullable Object> document = screen.document(millis);
@@ -139,7 +139,7 @@ public final class StartCommand implements Callable<Integer> {
           "Stop it first: flotilla stop" + clusterOption.argument());
     }
     String balancer = launcher.file().balancer().http();
-    if (!outside.poller().until(() -> HttpProbe.isReady(balancer), RUNNING_TIMEOUT, POLL_MILLIS)) {
+    if (!dependencies.poller().until(() -> HttpProbe.isReady(balancer), RUNNING_TIMEOUT, POLL_MILLIS)) {
       throw CommandFailure.noQuorum(
           "The cluster runs (pid " + launcher.pid() + "), but not every group has a leader.",
           "See: flotilla status" + clusterOption.argument());
@@ -149,7 +149,7 @@ public final class StartCommand implements Callable<Integer> {
 
   private ClusterFile start(LocalLayout layout, DataDirectory directory, Path log)
       throws IOException, InterruptedException {
-    String script = StartScript.require(outside.script(), "flotilla start");
+    String script = StartScript.require(dependencies.script(), "flotilla start");
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
     if (up.fresh()) {
       // Delete the data here: the new process would delete its own output file.
@@ -163,7 +163,7 @@ public final class StartCommand implements Callable<Integer> {
     List<String> command = new ArrayList<>(List.of(script));
     command.addAll(up.arguments(directory.path()));
     long startMillis = System.currentTimeMillis();
-    Process process = outside.starter().start(command, log);
+    Process process = dependencies.starter().start(command, log);
     return await(process, startMillis, directory.path(), log);
   }
 
@@ -172,7 +172,7 @@ public final class StartCommand implements Callable<Integer> {
     if (!output.json()) {
       terminal.line("Starting in the background, pid " + process.pid() + ". Output: " + log);
     }
-    Poller poller = outside.poller();
+    Poller poller = dependencies.poller();
     long startNanos = poller.nanoTime();
     Optional<ClusterFile> ready =
         poller.poll(

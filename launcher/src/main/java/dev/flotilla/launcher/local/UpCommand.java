@@ -21,7 +21,7 @@ import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.launcher.node.BalancerInstance;
 import dev.flotilla.launcher.node.NodeInstance;
-import dev.flotilla.launcher.node.ProcessEnd;
+import dev.flotilla.launcher.node.ProcessTerminator;
 import dev.flotilla.launcher.node.StopSignals;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
@@ -113,7 +113,7 @@ public final class UpCommand implements Callable<Integer> {
             false,
             false);
     if (!output.json()) {
-      Banner.print(terminal, Version.text(), shape(config));
+      Banner.print(terminal, Version.text(), describeLayout(config));
     }
     if (config.isInsecure()) {
       terminal.problem(
@@ -197,7 +197,7 @@ public final class UpCommand implements Callable<Integer> {
           options.chaos(),
           new BalancerInstance.Operator(
               options.chaos() ? new LocalCluster(directory.path()) : null, options.grafana()),
-          new ProcessEnd("The whole cluster, which shares this process,"));
+          new ProcessTerminator("The whole cluster, which shares this process,"));
     }
     String script = StartScript.require(StartScript.path(), "--processes");
     ProcessCluster cluster =
@@ -255,7 +255,7 @@ public final class UpCommand implements Callable<Integer> {
             config,
             READY_TIMEOUT,
             () ->
-                signals.isAsked()
+                signals.isRequested()
                     || (cluster instanceof ProcessCluster children && children.anyEnded()),
             terminal::progress);
     if (found.serves()) {
@@ -276,10 +276,10 @@ public final class UpCommand implements Callable<Integer> {
       } else {
         StartScript.makeStartCache();
       }
-    } else if (!signals.isAsked()) {
+    } else if (!signals.isRequested()) {
       throw CommandFailure.noQuorum(
           "Not ready after %d s: %s."
-              .formatted(Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(), found.why()),
+              .formatted(Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(), found.notReadyReason()),
           "The machine may be too busy for so many nodes. The logs are in "
               + config.logDirectory()
               + ".");
@@ -343,7 +343,7 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /** As in {@code 9 nodes in 5 Raft groups, and a balancer}; etcd and meta are groups too. */
-  static String shape(ClusterConfig config) {
+  static String describeLayout(ClusterConfig config) {
     int nodes = config.nodes().size();
     return "%d node%s in %d Raft groups, and a balancer"
         .formatted(nodes, nodes == 1 ? "" : "s", config.groups().size());

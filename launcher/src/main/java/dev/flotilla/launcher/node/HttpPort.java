@@ -276,7 +276,7 @@ final class HttpPort implements AutoCloseable {
       try {
         site.check(message);
       } catch (HttpProblem e) {
-        write(connection, new Response(e.status(), "text/plain", e.sentence() + "\n"));
+        write(connection, new Response(e.status(), "text/plain", e.detail() + "\n"));
         return;
       }
       String[] target = message.uri().split("\\?", 2);

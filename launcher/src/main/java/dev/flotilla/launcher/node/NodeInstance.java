@@ -81,13 +81,13 @@ public final class NodeInstance {
       FatalHandler fatal)
       throws IOException {
     this.self = self;
-    try (Undo undo = new Undo()) {
+    try (CleanupStack cleanup = new CleanupStack()) {
       credentials = ProcessCredentials.load(config, self.name());
       if (credentials != null) {
-        undo.add(credentials);
+        cleanup.add(credentials);
       }
       Network network = shared.network().with(credentials);
-      lock = undo.add(lock(self));
+      lock = cleanup.add(lock(self));
       NioDisk disk = new NioDisk(self.directory());
       RandomStreams random = new SystemStreams();
       NodeIdentityFile identity = identity(config, self, disk, random);
@@ -113,13 +113,13 @@ public final class NodeInstance {
           new NodeEnvironment(
               new SystemClock(), disk, cuttable == null ? transport : cuttable, random);
       try {
-        node = undo.add(RaftNode.start(options(config, self), env, replicas, fatal));
+        node = cleanup.add(RaftNode.start(options(config, self), env, replicas, fatal));
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw refused(self, e);
       }
-      meta = undo.add(new MetaConnection(layout, network));
+      meta = cleanup.add(new MetaConnection(layout, network));
       server =
-          undo.add(
+          cleanup.add(
               NodeServer.start(
                   new NodeAddress(self.grpc().listen().host(), self.grpc().listen().port()),
                   () -> meta.layout().toProto(),
@@ -134,11 +134,11 @@ public final class NodeInstance {
       meters.states(stateMachines.open());
       ProcessMeters.begin();
       Supplier<String> scrape = () -> meters.scrape() + ProcessMeters.scrape();
-      http = undo.add(new NodeHttp(config, self, node.handler(), scrape, cuttable, credentials));
-      publisher = undo.add(LayoutPublisher.start(self.id(), layout, node, meta.store()));
+      http = cleanup.add(new NodeHttp(config, self, node.handler(), scrape, cuttable, credentials));
+      publisher = cleanup.add(LayoutPublisher.start(self.id(), layout, node, meta.store()));
       node.events().follow(new AuditLog(self.name()).andThen(publisher));
-      node.events().tell(EventKind.EVENT_KIND_STARTED, configuration(config, self, hosted));
-      undo.forget();
+      node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, hosted));
+      cleanup.forget();
       LOG.info(
           "event=node-started node={} grpc={} http={} directory={}",
           self.name(),
@@ -277,16 +277,16 @@ public final class NodeInstance {
         tuning.node());
   }
 
-  /** See {@link RaftNode#toldToBegin}. */
-  public CompletableFuture<Void> toldToBegin() {
-    return node.toldToBegin();
+  /** See {@link RaftNode#bootstrapRequested}. */
+  public CompletableFuture<Void> bootstrapRequested() {
+    return node.bootstrapRequested();
   }
 
   /** Transfers leaderships, answers requests in flight, flushes and stops. */
   public void shutdown(long timeoutMillis) throws IOException {
     LOG.info("event=node-stopping node={}", self.name());
     node.events()
-        .tell(
+        .publish(
             EventKind.EVENT_KIND_STOPPING,
             self.name() + " transfers its leaderships, flushes and stops");
     http.close();

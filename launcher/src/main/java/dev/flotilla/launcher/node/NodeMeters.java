@@ -225,7 +225,7 @@ final class NodeMeters {
     gauge(
         "flotilla_raft_waits_for_room",
         "Whether committed entries wait for disk space.",
-        () -> of.waitsForRoom.get() ? 1 : 0,
+        () -> of.waitsForSpace.get() ? 1 : 0,
         group);
   }
 

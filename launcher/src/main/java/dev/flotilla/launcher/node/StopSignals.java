@@ -71,7 +71,7 @@ public final class StopSignals {
         });
   }
 
-  public boolean isAsked() {
+  public boolean isRequested() {
     return reason.isDone();
   }
 
@@ -95,6 +95,6 @@ public final class StopSignals {
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
     }
-    return isAsked();
+    return isRequested();
   }
 }

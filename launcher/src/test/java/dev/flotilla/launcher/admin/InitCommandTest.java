@@ -98,7 +98,7 @@ class InitCommandTest {
     nodes.put(name, CompletableFuture.completedFuture(waiting));
     var _ =
         waiting
-            .toldToBegin()
+            .bootstrapRequested()
             .thenRun(() ->
                 nodes.put(
                     name,
@@ -250,7 +250,7 @@ class InitCommandTest {
 
   private String leaderOfG1() {
     try (ClusterConnection cluster = new ClusterConnection(config, Duration.ofSeconds(5), false)) {
-      return Objects.requireNonNull(cluster.look().group(1).orElseThrow().leader()).node().name();
+      return Objects.requireNonNull(cluster.fetchView().group(1).orElseThrow().leader()).node().name();
     }
   }
 
@@ -260,7 +260,7 @@ class InitCommandTest {
 
   /** Else g1 would begin a second time on n1 to n3, beside the one on n4. */
   @Test
-  void aGroupThatOnlyLaterMembersHaveIsNotBegunAgain() {
+  void aGroupThatOnlyLaterMembersHaveIsNotBootstrappedAgain() {
     ReplicaStatus.Builder there =
         ReplicaStatus.newBuilder()
             .setGroup(1)
@@ -273,9 +273,9 @@ class InitCommandTest {
     for (int node = 1; node <= 3; node++) {
       answers.put("a:" + node, answer(node, ReplicaStatus.newBuilder().setGroup(1)));
     }
-    assertThat(InitCommand.groupThatLivesElsewhere(config, view(answers))).contains("g1");
+    assertThat(InitCommand.groupHeldOnlyByLaterMembers(config, view(answers))).contains("g1");
     answers.put("a:2", answer(2, there));
-    assertThat(InitCommand.groupThatLivesElsewhere(config, view(answers))).isEmpty();
+    assertThat(InitCommand.groupHeldOnlyByLaterMembers(config, view(answers))).isEmpty();
   }
 
   private static ClusterView view(Map<String, NodeAnswer> answers) {

@@ -102,7 +102,7 @@ class CertCommandTest {
   }
 
   @Test
-  void whoeverIsRevokedStaysSoAfterOthersAreRevoked() throws Exception {
+  void aRevokedCertificateStaysSoAfterOthersAreRevoked() throws Exception {
     run(ExitCode.DONE, "create");
     run(ExitCode.DONE, "revoke", "n1");
     run(ExitCode.DONE, "revoke", "n2");
@@ -112,7 +112,7 @@ class CertCommandTest {
         .containsPattern("admin .*valid");
   }
 
-  /** Whoever stole the key of a renewed certificate could use it for the rest of its year. */
+  /** An attacker who stole the key of a renewed certificate could use it for the rest of its year. */
   @Test
   void aRenewedCertificateIsRevokedWithItsSuccessor() throws Exception {
     run(ExitCode.DONE, "create");

@@ -256,7 +256,7 @@ class SecureClusterTest {
   }
 
   @Test
-  void whoeverHasNoValidCertificateOfThisClusterReachesNothing() throws Exception {
+  void aCallerThatHasNoValidCertificateOfThisClusterReachesNothing() throws Exception {
     try (Credentials expired =
             holder(
                 new CertificateIdentity(config.clusterId(), Role.ADMIN, "old"),
@@ -477,7 +477,7 @@ class SecureClusterTest {
     }
   }
 
-  /** Whoever enables access gets root's token. */
+  /** The caller that enables access gets root's token. */
   @Test
   void onlyAnOperatorsCertificateAdministersBeforeAccessIsEnabled() throws Exception {
     URI access = URI.create("https://" + config.balancer().advertise() + "/api/access");
@@ -496,7 +496,7 @@ class SecureClusterTest {
   }
 
   @Test
-  void whoeverMayOnlyReadAtANodeChangesNothingThere() throws Exception {
+  void aCallerThatMayOnlyReadAtANodeChangesNothingThere() throws Exception {
     URI node = URI.create("https://" + config.node(1).http().advertise());
     try (Credentials monitor =
             holder(new CertificateIdentity(config.clusterId(), Role.MONITOR, "m"), YEAR);
@@ -520,7 +520,7 @@ class SecureClusterTest {
   }
 
   @Test
-  void whoeverTrustsTheAuthorityAndHasNoCertificateIsToldWhatIsMissing() {
+  void aCallerThatTrustsTheAuthorityAndHasNoCertificateIsToldWhatIsMissing() {
     CommandRun run = new CommandRun();
     int exitCode =
         run.run(

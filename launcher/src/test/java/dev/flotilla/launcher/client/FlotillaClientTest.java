@@ -419,7 +419,7 @@ class FlotillaClientTest {
   }
 
   @Test
-  void aWriteWithAnIdentityOfItsOwnTakesEffectOnceWhoeverSendsIt() {
+  void aWriteWithAnIdentityOfItsOwnTakesEffectOnceFromAnyClient() {
     assertThat(client.withIdentity("orders", 1).add("orders", 5)).isEqualTo(5);
     try (FlotillaClient other = FlotillaClient.connect(balancer())) {
       assertThat(other.withIdentity("orders", 2).add("orders", 5)).isEqualTo(10);

@@ -134,7 +134,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void whoeverWaitsForNewsKeepsNobodyWaiting() {
+  void aCallerThatWaitsForChangesKeepsNobodyWaiting() {
     try (FlotillaClient crowded = connect(Duration.ofSeconds(4))) {
       Keyspace shared = crowded.keyspace();
       List<CompletableFuture<List<Change>>> news = new ArrayList<>();
@@ -207,7 +207,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void whoeverGivesUpLeavesTheQueue() {
+  void aCallerThatGivesUpLeavesTheQueue() {
     try (Lock _ = keyspace.lock("locks/b")) {
       assertThat(keyspace.lock("locks/b", Duration.ofMillis(100))).isEmpty();
       assertThat(keyspace.list("locks/b/")).hasSize(1);
@@ -297,7 +297,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void whoeverLosesThePlaceQueuesAgain() throws Exception {
+  void aCallerThatLosesThePlaceQueuesAgain() throws Exception {
     CompletableFuture<Lock> second;
     try (Lock _ = keyspace.lock("locks/h")) {
       second = inBackground(() -> keyspace.lock("locks/h"));

@@ -121,7 +121,7 @@ class DataDirectoryTest {
 
   /** H50: who has no data after the cluster was ready once has lost it. */
   @Test
-  void aClusterIsNewUntilItHasBegun() throws Exception {
+  void aClusterIsNewUntilItIsBootstrapped() throws Exception {
     assertThat(prepare(8080, 1, 3).bootstrap()).isTrue();
     assertThat(prepare(9080, 1, 3).bootstrap()).as("not ready yet").isTrue();
     directory.markBootstrapped();

@@ -118,7 +118,7 @@ class ComposeFileTest {
   }
 
   @Test
-  void nodesAreGivenTimeToHandOver() throws IOException {
+  void nodesAreGivenTimeToTransferLeadership() throws IOException {
     for (ClusterConfig.Node node : cluster().nodes()) {
       JsonNode service = services().get(node.name());
       assertThat(service.path("stop_grace_period").asString("")).isEqualTo("30s");

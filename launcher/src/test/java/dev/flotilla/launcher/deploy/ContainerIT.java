@@ -39,7 +39,7 @@ class ContainerIT {
   @TempDir private static Path directory;
 
   private static @Nullable ContainerCluster running;
-  private static @Nullable FrontDoor opened;
+  private static @Nullable RecordingWriter opened;
 
   @BeforeAll
   static void buildAndStart() throws IOException, InterruptedException {
@@ -52,7 +52,7 @@ class ContainerIT {
     running = new ContainerCluster(ContainerImage.build(), directory.resolve("config"));
     running.start();
     running.begin();
-    opened = new FrontDoor(running::balancer);
+    opened = new RecordingWriter(running::balancer);
     opened.awaitReady();
   }
 
@@ -70,15 +70,15 @@ class ContainerIT {
     return Objects.requireNonNull(running);
   }
 
-  private static FrontDoor door() {
+  private static RecordingWriter writer() {
     return Objects.requireNonNull(opened);
   }
 
   @Test
   @Order(1)
   void whatIsWrittenIsRead() {
-    door().writeMore(50);
-    assertThat(door().missing()).isEmpty();
+    writer().writeMore(50);
+    assertThat(writer().missing()).isEmpty();
     cluster().awaitWhole();
   }
 
@@ -127,11 +127,11 @@ class ContainerIT {
   void whenTheLeadersContainerIsStoppedWritesGoOn() {
     String leader = cluster().awaitLeader();
     assertThat(cluster().stop(leader)).as("exit code of " + leader).isZero();
-    door().writeMore(30);
+    writer().writeMore(30);
     assertThat(cluster().awaitLeaderOtherThan(leader)).isNotEqualTo(leader);
     cluster().startAgain(leader);
     cluster().awaitWhole();
-    assertThat(door().missing()).isEmpty();
+    assertThat(writer().missing()).isEmpty();
   }
 
   @Test
@@ -139,7 +139,7 @@ class ContainerIT {
   void aLeaderThatLosesItsNetworkIsReplacedAndComesBack() {
     String leader = cluster().awaitLeader();
     cluster().disconnect(leader);
-    door().writeMore(30);
+    writer().writeMore(30);
     cluster().awaitLeaderOtherThan(leader);
     Awaitility.await(leader + " knows that it leads no more")
         .atMost(Duration.ofSeconds(60))
@@ -147,16 +147,16 @@ class ContainerIT {
         .until(() -> !cluster().isReady(leader));
     cluster().connect(leader);
     cluster().awaitWhole();
-    assertThat(door().missing()).isEmpty();
+    assertThat(writer().missing()).isEmpty();
   }
 
   @Test
   @Order(7)
   void aNodeWhoseVolumeIsGoneIsLetInByTheOthers() {
     cluster().loseVolumeOf("n2");
-    door().writeMore(10);
+    writer().writeMore(10);
     cluster().awaitWhole();
-    assertThat(door().missing()).isEmpty();
+    assertThat(writer().missing()).isEmpty();
   }
 
   @Test
@@ -165,9 +165,9 @@ class ContainerIT {
     List<String> all = List.of(ContainerCluster.BALANCER, "n1", "n2", "n3");
     all.forEach(name -> assertThat(cluster().stop(name)).as("exit code of " + name).isZero());
     all.forEach(cluster()::startAgain);
-    door().awaitReady();
-    assertThat(door().acknowledged()).isEqualTo(120);
-    assertThat(door().missing()).isEmpty();
+    writer().awaitReady();
+    assertThat(writer().acknowledged()).isEqualTo(120);
+    assertThat(writer().missing()).isEmpty();
     cluster().awaitWhole();
   }
 }

@@ -170,7 +170,7 @@ class HelmChartTest {
       assertThat(node.path("readinessProbe").path("httpGet").path("path").asString(""))
           .isEqualTo("/readyz");
     }
-    // /readyz of a balancer asks every group: one in trouble would take the door from all.
+    // /readyz of a balancer asks every group: one in trouble would block access to all.
     JsonNode balancer = containerOf(manifests.the("Deployment", "flotilla-balancer"));
     assertThat(balancer.path("readinessProbe").path("httpGet").path("path").asString(""))
         .isEqualTo("/livez");
@@ -264,7 +264,7 @@ class HelmChartTest {
   }
 
   @Test
-  void settingsReachTheClusterFileAndRestartWhoeverReadsThem() throws IOException {
+  void settingsReachTheClusterFileAndRestartTheirReaders() throws IOException {
     Manifests before = render(DEFAULTS);
     Manifests after =
         render(

@@ -318,7 +318,7 @@ final class DashboardIT {
     String advice = "g1: 1 of 3 voters answers; start ";
     await(() -> find("findings").getText().contains(advice));
     assertThat(Accessibility.tooFaint(browser)).as("contrast without quorum").isEmpty();
-    // Whoever opens the page now sees what happened before.
+    // A user who opens the page now sees what happened before.
     browser.navigate().refresh();
     await(() -> chartPoints() > 0 && find("findings").getText().contains(advice));
     await(() -> find("feed").getText().contains("g1 takes no writes: 1 of 3 voters answers"));

@@ -23,7 +23,7 @@ import org.awaitility.Awaitility;
 /**
  * The built distribution with real processes, in a folder and on ports of its own. Pids come from
  * this cluster's own {@code cluster.json}, and only processes whose command line names its folder
- * are ever hurt.
+ * are ever subject to faults.
  */
 final class TestCluster implements AutoCloseable {
   /** Ten JVMs on a machine that does other things too. */

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Nonsense at every door, over and over: bytes that are no protocol, frames that are no messages,
+ * Bad input on every port, over and over: bytes that are no protocol, frames that are no messages,
  * messages that are too large, senders that take for ever. All of it is refused, and nobody else
  * notices.
  */
@@ -54,23 +54,23 @@ final class BadInput implements FaultCase {
   @Override
   public void inject(FaultedCluster cluster) {
     pids = pids(cluster);
-    String door = cluster.balancerAddress();
+    String balancer = cluster.balancerAddress();
     int leader = cluster.awaitLeader();
     String grpc = cluster.grpcAddress(leader);
-    repeat("http garbage", () -> raw(door, "\u0000\u0001\u0002 nonsense\r\n\r\n"));
-    repeat("http bad request", () -> raw(door, "PUT /v1/kv/a%ZZ HTTP/1.1\r\nHost: x\r\n\r\n"));
+    repeat("http garbage", () -> raw(balancer, "\u0000\u0001\u0002 nonsense\r\n\r\n"));
+    repeat("http bad request", () -> raw(balancer, "PUT /v1/kv/a%ZZ HTTP/1.1\r\nHost: x\r\n\r\n"));
     repeat(
         "http huge header",
-        () -> raw(door, "GET /v1/kv/a HTTP/1.1\r\nX: " + "x".repeat(100_000) + "\r\n\r\n"));
-    repeat("http oversized value", () -> oversized(door));
-    repeat("http bad condition", () -> status(door, Map.of("If-Match", "nonsense"), 16));
+        () -> raw(balancer, "GET /v1/kv/a HTTP/1.1\r\nX: " + "x".repeat(100_000) + "\r\n\r\n"));
+    repeat("http oversized value", () -> oversized(balancer));
+    repeat("http bad condition", () -> status(balancer, Map.of("If-Match", "nonsense"), 16));
     repeat("grpc garbage", () -> raw(grpc, "nonsense nonsense nonsense nonsense\r\n\r\n"));
     repeat("grpc bad frame", () -> raw(grpc, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "z".repeat(64)));
     repeat("grpc no message", () -> call(grpc, "flotilla.client.v1.Client/Exchange", 40));
     repeat("grpc no peer message", () -> call(grpc, "flotilla.raft.v1.Peer/Messages", 40));
     repeat(
         "grpc oversized frame", () -> call(grpc, "flotilla.client.v1.Client/Exchange", 80 << 20));
-    sendSlowly(door, "PUT /v1/kv/slow HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nx");
+    sendSlowly(balancer, "PUT /v1/kv/slow HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nx");
     sendSlowly(grpc, "PRI * HT");
     sendSlowly(cluster.httpAddress(leader), "GET /sta");
   }
@@ -128,13 +128,13 @@ final class BadInput implements FaultCase {
     }
   }
 
-  private static String oversized(String door) throws IOException {
-    return status(door, Map.of(), 3 << 20);
+  private static String oversized(String balancer) throws IOException {
+    return status(balancer, Map.of(), 3 << 20);
   }
 
-  private static String status(String door, Map<String, String> headers, int bytes)
+  private static String status(String balancer, Map<String, String> headers, int bytes)
       throws IOException {
-    try (PlainHttp http = new PlainHttp(door)) {
+    try (PlainHttp http = new PlainHttp(balancer)) {
       PlainHttp.Answer answer =
           http.send("PUT", "/v1/kv/bad", headers, new byte[bytes], PATIENCE_MILLIS);
       return answer.status() < 300 ? null : Integer.toString(answer.status());

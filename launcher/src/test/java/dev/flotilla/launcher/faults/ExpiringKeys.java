@@ -55,16 +55,16 @@ final class ExpiringKeys implements AutoCloseable {
     long sentNanos;
     long answeredNanos;
     long lastPresentNanos;
-    long nextLookNanos;
+    long nextCheckNanos;
 
     Key(String path, Duration ttl) {
       this.path = path;
       this.ttl = ttl;
     }
 
-    void lookAgain(long now) {
+    void scheduleNextCheck(long now) {
       long left = answeredNanos + ttl.toNanos() - now;
-      nextLookNanos =
+      nextCheckNanos =
           now
               + (left > NEAR.toNanos()
                   ? Math.min(SELDOM.toNanos(), left - NEAR.toNanos())
@@ -113,7 +113,7 @@ final class ExpiringKeys implements AutoCloseable {
         }
         key.answeredNanos = System.nanoTime();
         key.lastPresentNanos = key.answeredNanos;
-        key.lookAgain(key.answeredNanos);
+        key.scheduleNextCheck(key.answeredNanos);
       }
     }
     return true;
@@ -121,12 +121,12 @@ final class ExpiringKeys implements AutoCloseable {
 
   private List<End> watch(List<Key> share) {
     PriorityQueue<Key> queue =
-        new PriorityQueue<>(Comparator.comparingLong(key -> key.nextLookNanos));
+        new PriorityQueue<>(Comparator.comparingLong(key -> key.nextCheckNanos));
     queue.addAll(share);
     List<End> ends = new ArrayList<>();
     try (PlainHttp http = new PlainHttp(balancer)) {
       for (Key key = queue.poll(); key != null; key = queue.poll()) {
-        TimeUnit.NANOSECONDS.sleep(key.nextLookNanos - System.nanoTime());
+        TimeUnit.NANOSECONDS.sleep(key.nextCheckNanos - System.nanoTime());
         long asked = System.nanoTime();
         int status = status(http, key);
         long answered = System.nanoTime();
@@ -144,7 +144,7 @@ final class ExpiringKeys implements AutoCloseable {
         if (answered - key.answeredNanos > key.ttl.plus(TOO_LATE).toNanos()) {
           throw new IllegalStateException(key.path + " neither ends nor can be read: " + status);
         }
-        key.lookAgain(answered);
+        key.scheduleNextCheck(answered);
         queue.add(key);
       }
     } catch (InterruptedException e) {

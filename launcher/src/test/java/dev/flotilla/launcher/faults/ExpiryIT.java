@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Keys end on time while their group is hurt in every way that stops its clock: no leader, no
+ * Keys end on time while their group fails in every way that stops its clock: no leader, no
  * process, no room on the disk.
  *
  * <p>Runs on request: {@code -Dflotilla.expiry.seconds=120} takes 1,000 keys of up to so many
@@ -57,7 +57,7 @@ final class ExpiryIT {
       CompletableFuture<List<End>> ends =
           keys.begin(1_000, Duration.ofSeconds(5), Duration.ofSeconds(SECONDS));
       for (FaultCase fault : faults) {
-        hurt(cluster, fault, Duration.ofSeconds(10));
+        inject(cluster, fault, Duration.ofSeconds(10));
       }
       check(figures, ends.get());
       for (FaultCase fault : faults) {
@@ -67,7 +67,7 @@ final class ExpiryIT {
     HostTools.run("rm", "-rf", DIRECTORY.toString());
   }
 
-  private static void hurt(FaultedCluster cluster, FaultCase fault, Duration duration)
+  private static void inject(FaultedCluster cluster, FaultCase fault, Duration duration)
       throws InterruptedException {
     try {
       fault.inject(cluster);

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.faults;
 
 import java.util.Set;
 
-/** One way to hurt a cluster. Used once. */
+/** One fault to inject into a cluster. Used once. */
 interface FaultCase {
 
   /** As the table calls it. */
@@ -13,8 +13,8 @@ interface FaultCase {
     return Set.of();
   }
 
-  /** Whether it hurts more than the first group. */
-  default boolean hurtsAll() {
+  /** Whether it affects more than the first group. */
+  default boolean affectsAllGroups() {
     return false;
   }
 

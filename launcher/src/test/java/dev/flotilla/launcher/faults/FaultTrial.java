@@ -45,7 +45,7 @@ final class FaultTrial {
 
   private static final Duration MAX_RECOVERY = Duration.ofSeconds(10);
 
-  /** Groups that nobody hurt notice nothing but a machine that restarts their neighbours. */
+  /** Groups without a fault notice nothing but a machine that restarts their neighbours. */
   private static final Duration MAX_OTHERS_GAP = Duration.ofSeconds(5);
 
   private final FaultedCluster cluster;
@@ -114,10 +114,10 @@ final class FaultTrial {
         .as("nanoseconds to the first success after healing")
         .isLessThan(MAX_RECOVERY.toNanos());
     long othersGap = 0;
-    for (int group = 2; group <= cluster.groups() && !fault.hurtsAll(); group++) {
+    for (int group = 2; group <= cluster.groups() && !fault.affectsAllGroups(); group++) {
       long gap = clients.timeline().longestGapNanos("g" + group, injected, healed);
       assertThat(gap)
-          .as("nanoseconds without a success of g" + group + ", which nobody hurt")
+          .as("nanoseconds without a success of g" + group + ", which had no fault")
           .isLessThan(MAX_OTHERS_GAP.toNanos());
       othersGap = Math.max(othersGap, gap);
     }

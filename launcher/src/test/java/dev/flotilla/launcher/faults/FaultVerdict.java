@@ -3,8 +3,8 @@ package dev.flotilla.launcher.faults;
 /**
  * One line of the table.
  *
- * @param gapMillis longest time without a success in the group that was hurt, while it was
- * @param othersGapMillis the same of the groups that nobody hurt; 0 when there are none
+ * @param gapMillis longest time without a success in the faulted group, during the fault
+ * @param othersGapMillis the same of the groups without a fault; 0 when there are none
  * @param recoveryMillis from healing to the first success of every group
  * @param shown how the fault was seen to be in effect
  * @param verdict "ok", "skipped: ..." or what was wrong

@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
-/** Node processes and a balancer that can be hurt one by one, and what they say of themselves. */
+/** Node processes and a balancer with fault injection for each, and their status. */
 final class FaultedCluster implements AutoCloseable {
   static final String NAME = "faults";
   static final int NODES_PER_GROUP = 3;
@@ -72,7 +72,7 @@ final class FaultedCluster implements AutoCloseable {
       cluster.balancer.start();
       cluster.awaitHealthy();
       SuiteSecurity.enableAccess();
-      // Its groups have begun: who comes back without data has lost it.
+      // Its groups are bootstrapped: a node that comes back without data has lost it.
       Files.writeString(directory.resolve("flotilla.yaml"), cluster.yaml());
       return cluster;
     } catch (IOException | RuntimeException | AssertionError e) {
@@ -163,7 +163,7 @@ final class FaultedCluster implements AutoCloseable {
     return groups;
   }
 
-  /** The members of the first group, which is the one that faults hurt. */
+  /** The members of the first group, which is the one that faults target. */
   List<Integer> victims() {
     return List.of(1, 2, 3);
   }
@@ -199,7 +199,7 @@ final class FaultedCluster implements AutoCloseable {
    * Waits until another member leads the first group in a later term. The old leader is not asked:
    * it may be in no state to answer, and asking would take its time.
    *
-   * @param sinceNanos when the old leader was hurt
+   * @param sinceNanos when the fault hit the old leader
    */
   Takeover awaitTakeover(int from, long oldTerm, long sinceNanos) {
     List<Integer> others = victims().stream().filter(id -> id != from).toList();
@@ -227,7 +227,7 @@ final class FaultedCluster implements AutoCloseable {
   }
 
   /**
-   * Has the first group led by that node: whoever leads hands over to it.
+   * Transfers the first group's leadership to that node.
    *
    * @throws IllegalStateException as soon as the node has ended
    */

@@ -10,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The leader and the balancer may open no more than 200 files, and strangers take what is left. */
+/** The leader and the balancer may open no more than 200 files, and idle clients take what is left. */
 final class FewFiles implements FaultCase {
   private static final int LIMIT = 200;
-  private static final int STRANGERS = 150;
+  private static final int IDLE_CLIENTS = 150;
 
-  private final List<Socket> strangers = new ArrayList<>();
+  private final List<Socket> idleClients = new ArrayList<>();
   private final List<ServerProcess> limited = new ArrayList<>();
   private final List<String> before = new ArrayList<>();
   private int hungUp;
@@ -23,11 +23,11 @@ final class FewFiles implements FaultCase {
 
   @Override
   public String name() {
-    return LIMIT + " open files at most, and many strangers";
+    return LIMIT + " open files at most, and many idle clients";
   }
 
   @Override
-  public boolean hurtsAll() {
+  public boolean affectsAllGroups() {
     return true;
   }
 
@@ -48,11 +48,11 @@ final class FewFiles implements FaultCase {
     for (String address :
         List.of(
             cluster.grpcAddress(victim), cluster.httpAddress(victim), cluster.balancerAddress())) {
-      for (int i = 0; i < STRANGERS; i++) {
+      for (int i = 0; i < IDLE_CLIENTS; i++) {
         knock(address);
       }
     }
-    // Now, for the doors send away whoever says nothing for some seconds.
+    // Now, because the servers close connections that are idle for some seconds.
     limited.forEach(process -> most = Math.max(most, process.openFiles()));
   }
 
@@ -81,7 +81,7 @@ final class FewFiles implements FaultCase {
           new InetSocketAddress(
               address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
           500);
-      strangers.add(socket);
+      idleClients.add(socket);
     } catch (IOException e) {
       hungUp++;
     }
@@ -89,7 +89,7 @@ final class FewFiles implements FaultCase {
 
   @Override
   public String shown(FaultedCluster cluster) {
-    assertThat(most).as("open files when the strangers had come").isGreaterThan(LIMIT - 10);
+    assertThat(most).as("open files when the idle clients had come").isGreaterThan(LIMIT - 10);
     List<String> held = new ArrayList<>();
     for (ServerProcess process : limited) {
       held.add(
@@ -97,8 +97,8 @@ final class FewFiles implements FaultCase {
               ? process.name() + " holds " + process.openFiles()
               : process.name() + " ended with " + process.awaitEnd(Duration.ZERO));
     }
-    return strangers.size()
-        + " strangers connected, "
+    return idleClients.size()
+        + " idle clients connected, "
         + hungUp
         + " did not; at most "
         + most
@@ -108,9 +108,9 @@ final class FewFiles implements FaultCase {
 
   @Override
   public void heal(FaultedCluster cluster) {
-    for (Socket stranger : strangers) {
+    for (Socket idleClient : idleClients) {
       try {
-        stranger.close();
+        idleClient.close();
       } catch (IOException e) {
         // Gone already.
       }

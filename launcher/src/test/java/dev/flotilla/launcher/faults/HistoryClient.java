@@ -55,9 +55,9 @@ final class HistoryClient {
 
   void workWhile(AtomicBoolean running) {
     while (running.get()) {
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       boolean known = one();
-      long pause = known ? PACE_NANOS - (System.nanoTime() - begun) : PAUSE_AFTER_FAILURE_NANOS;
+      long pause = known ? PACE_NANOS - (System.nanoTime() - startNanos) : PAUSE_AFTER_FAILURE_NANOS;
       if (pause > 0) {
         LockSupport.parkNanos(pause);
       }

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Eight clients at the front door, and everything they were told. */
+/** Eight clients of the balancer, and everything they were told. */
 final class HistoryClients implements AutoCloseable {
   static final int CLIENTS = 8;
 

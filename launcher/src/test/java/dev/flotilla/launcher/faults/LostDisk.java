@@ -82,7 +82,7 @@ final class LostDisk implements FaultCase {
     List<ReplicaStatus> replicas = cluster.replica(victim).stream().toList();
     assertThat(replicas).as("n" + victim).hasSize(1);
     assertThat(cluster.folder(victim)).isDirectory();
-    // A voter it is by now; before that its leader took it for the stranger that it was.
+    // It is a voter by now; before that its leader treated it as an unknown replica.
     String distrust =
         peers.stream()
             .flatMap(peer -> peer.tells(NOT_COUNTED).stream())

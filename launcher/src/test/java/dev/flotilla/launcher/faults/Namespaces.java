@@ -78,10 +78,10 @@ final class Namespaces implements ClusterNetwork {
     HostTools.run("ip", "-n", hub, "link", "set", BRIDGE, "up");
     // Where clients and balancers are.
     HostTools.run(
-        "ip", "link", "add", door(owner), "type", "veth", "peer", "name", UPLINK, "netns", hub);
+        "ip", "link", "add", hostInterface(owner), "type", "veth", "peer", "name", UPLINK, "netns", hub);
     HostTools.run("ip", "-n", hub, "link", "set", UPLINK, "master", BRIDGE, "up");
-    HostTools.run("ip", "addr", "add", subnet + "254/24", "dev", door(owner));
-    HostTools.run("ip", "link", "set", door(owner), "up");
+    HostTools.run("ip", "addr", "add", subnet + "254/24", "dev", hostInterface(owner));
+    HostTools.run("ip", "link", "set", hostInterface(owner), "up");
     for (int node = 1; node <= nodes; node++) {
       String space = space(node);
       HostTools.run("ip", "netns", "add", space);
@@ -136,7 +136,7 @@ final class Namespaces implements ClusterNetwork {
     }
   }
 
-  private static String door(long owner) {
+  private static String hostInterface(long owner) {
     return "flt" + owner + "d";
   }
 
@@ -265,7 +265,7 @@ final class Namespaces implements ClusterNetwork {
   @Override
   public void close() {
     // A pair of ends goes with either of them.
-    HostTools.attempt("ip", "link", "del", door(owner));
+    HostTools.attempt("ip", "link", "del", hostInterface(owner));
     for (int node = SWITCH; node <= nodes; node++) {
       HostTools.attempt("ip", "netns", "del", space(node));
     }
@@ -281,7 +281,7 @@ final class Namespaces implements ClusterNetwork {
         Matcher name = NAME.matcher(space.getFileName().toString());
         if (name.matches() && ProcessHandle.of(Long.parseLong(name.group(1))).isEmpty()) {
           HostTools.attempt("ip", "netns", "del", name.group());
-          HostTools.attempt("ip", "link", "del", door(Long.parseLong(name.group(1))));
+          HostTools.attempt("ip", "link", "del", hostInterface(Long.parseLong(name.group(1))));
         }
       }
     } catch (IOException e) {

@@ -81,22 +81,22 @@ final class NodeLog {
   }
 
   /** What it did about it, as its log tells. */
-  List<String> deeds() {
+  List<String> actions() {
     String text = text();
-    Set<String> deeds = new LinkedHashSet<>();
-    tell(deeds, text, "restored from the other copy", "copied the good copy");
-    tell(deeds, text, "is set aside in", "set its state aside");
-    tell(
-        deeds, text, "snapshot .*deleted|snapshot is damaged and not used", "dropped the snapshot");
-    tell(deeds, text, "rejoins its group|groups \\[1] rejoin", "became a new replica");
-    tell(deeds, text, "g1: LEARNER in term", "learned until it was promoted");
-    tell(deeds, text, "installed|INSTALL", "took a snapshot of a peer");
-    return deeds.isEmpty() ? List.of("went on") : new ArrayList<>(deeds);
+    Set<String> actions = new LinkedHashSet<>();
+    addIfLogged(actions, text, "restored from the other copy", "copied the good copy");
+    addIfLogged(actions, text, "is set aside in", "set its state aside");
+    addIfLogged(
+        actions, text, "snapshot .*deleted|snapshot is damaged and not used", "dropped the snapshot");
+    addIfLogged(actions, text, "rejoins its group|groups \\[1] rejoin", "became a new replica");
+    addIfLogged(actions, text, "g1: LEARNER in term", "learned until it was promoted");
+    addIfLogged(actions, text, "installed|INSTALL", "took a snapshot of a peer");
+    return actions.isEmpty() ? List.of("went on") : new ArrayList<>(actions);
   }
 
-  private static void tell(Set<String> deeds, String text, String sign, String deed) {
+  private static void addIfLogged(Set<String> actions, String text, String sign, String action) {
     if (Pattern.compile(sign).matcher(text).find()) {
-      deeds.add(deed);
+      actions.add(action);
     }
   }
 }

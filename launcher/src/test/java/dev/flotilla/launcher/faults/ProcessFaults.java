@@ -74,7 +74,7 @@ final class ProcessFaults {
     }
 
     @Override
-    public boolean hurtsAll() {
+    public boolean affectsAllGroups() {
       return true;
     }
 

@@ -29,9 +29,9 @@ class ReadyScreenTest {
 
   @Test
   void theBannerCountsEtcdAndMetaAsGroups() {
-    assertThat(UpCommand.shape(new LocalLayout(8_080, 3, 3).config("c", Path.of("/d"))))
+    assertThat(UpCommand.describeLayout(new LocalLayout(8_080, 3, 3).config("c", Path.of("/d"))))
         .isEqualTo("9 nodes in 5 Raft groups, and a balancer");
-    assertThat(UpCommand.shape(new LocalLayout(8_080, 1, 1).config("c", Path.of("/d"))))
+    assertThat(UpCommand.describeLayout(new LocalLayout(8_080, 1, 1).config("c", Path.of("/d"))))
         .isEqualTo("1 node in 3 Raft groups, and a balancer");
   }
 

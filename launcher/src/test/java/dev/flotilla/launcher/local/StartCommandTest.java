@@ -52,7 +52,7 @@ class StartCommandTest {
     Poller patience = new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
     return run.run(
         new StartCommand(
-            run.terminal, new StartCommand.Outside("/x/flotilla", starter, locks, patience)),
+            run.terminal, new StartCommand.Dependencies("/x/flotilla", starter, locks, patience)),
         all.toArray(String[]::new));
   }
 
@@ -144,7 +144,7 @@ class StartCommandTest {
         run.run(
             new StartCommand(
                 run.terminal,
-                new StartCommand.Outside(
+                new StartCommand.Dependencies(
                     "/x/flotilla", this::comesUp, RunningLauncher::lockHolder, impatient)),
             "--data-dir",
             directory.toString(),
@@ -214,12 +214,12 @@ class StartCommandTest {
 
   @Test
   void withoutTheStartScriptThereIsAdvice() throws IOException {
-    StartCommand.Outside outside =
-        new StartCommand.Outside(
+    StartCommand.Dependencies dependencies =
+        new StartCommand.Dependencies(
             null, this::comesUp, RunningLauncher::lockHolder, launcher.withoutWaiting());
     assertThat(
             run.run(
-                new StartCommand(run.terminal, outside),
+                new StartCommand(run.terminal, dependencies),
                 "--data-dir",
                 directory.resolve("new").toString()))
         .isEqualTo(ExitCode.FAILED);

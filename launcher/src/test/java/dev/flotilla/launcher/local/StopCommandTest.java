@@ -87,13 +87,13 @@ class StopCommandTest {
   }
 
   @Test
-  void aFileThatWasLeftBehindNeverKillsAStranger() throws IOException {
-    try (FakeLauncher stranger = new FakeLauncher(false)) {
-      stranger.write(directory, "127.0.0.1:1");
+  void aFileThatWasLeftBehindNeverKillsAnUnrelatedProcess() throws IOException {
+    try (FakeLauncher unrelated = new FakeLauncher(false)) {
+      unrelated.write(directory, "127.0.0.1:1");
       assertThat(stop(RunningLauncher::lockHolder, Poller.SYSTEM, "-o", "json"))
           .isEqualTo(ExitCode.DONE);
       assertThat(run.out().strip()).isEqualTo("{\"stopped\":false}");
-      assertThat(stranger.process.isAlive()).isTrue();
+      assertThat(unrelated.process.isAlive()).isTrue();
     }
   }
 

@@ -124,7 +124,7 @@ class NodeHttpTest {
   }
 
   @Test
-  void whoeverNeverHeardALeaderSaysSo() throws Exception {
+  void aNodeThatNeverHeardALeaderSaysSo() throws Exception {
     node.replica = node.replica.toBuilder().clearSinceLeaderContactMillis().build();
     JsonNode status = json("/raft/status");
     assertThat(status.has("timeSinceLastHeartbeat")).isTrue();

@@ -60,7 +60,7 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
           meta.get(KEY)
               .thenAccept(this::adopt)
               .exceptionally(failure -> {
-                meta.later(this::confirm);
+                meta.retryLater(this::confirm);
                 return null;
               });
     }

@@ -169,7 +169,7 @@ final class AccessApi {
               .admin(
                   request.caller(),
                   "access " + text,
-                  problem == null ? "done" : problem.sentence());
+                  problem == null ? "done" : problem.detail());
           if (problem != null) {
             throw problem;
           }

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.balancer.http.Routes.Route;
@@ -53,14 +53,14 @@ final class BatchApi {
     List<KvRequest> operations = parser.parse(request.body());
     CallOptions options = CallHeaders.parse(request);
     return new WebResponse(200)
-        .stream(WebResponse.JSON, out -> run(request.pass(), operations, options, out));
+        .stream(WebResponse.JSON, out -> run(request.permit(), operations, options, out));
   }
 
   /** A started operation. */
   private record Running(
-      KvRequest operation, CallOptions options, Pass pass, CompletableFuture<KvAnswer> answer) {}
+      KvRequest operation, CallOptions options, Permit permit, CompletableFuture<KvAnswer> answer) {}
 
-  private void run(Pass batch, List<KvRequest> operations, CallOptions options, OutputStream out)
+  private void run(Permit batch, List<KvRequest> operations, CallOptions options, OutputStream out)
       throws IOException {
     Queue<Running> running = new ArrayDeque<>();
     int started = 0;
@@ -71,12 +71,12 @@ final class BatchApi {
         while (started < operations.size()) {
           KvRequest operation = operations.get(started);
           int max = operation instanceof KvRequest.Get ? maxReads : MAX_RUNNING;
-          Pass pass =
-              running.isEmpty() ? batch.inPlace() : running.size() < max ? batch.another() : null;
-          if (pass == null) {
+          Permit permit =
+              running.isEmpty() ? batch.sequentialChild() : running.size() < max ? batch.tryConcurrentChild() : null;
+          if (permit == null) {
             break; // continue after an operation completes
           }
-          running.add(start(pass, operation, numbered(options, started)));
+          running.add(start(permit, operation, numbered(options, started)));
           started++;
         }
         Running next = running.remove();
@@ -98,8 +98,8 @@ final class BatchApi {
     }
   }
 
-  private static Running start(Pass pass, KvRequest operation, CallOptions options) {
-    return new Running(operation, options, pass, pass.execute(operation, options));
+  private static Running start(Permit permit, KvRequest operation, CallOptions options) {
+    return new Running(operation, options, permit, permit.execute(operation, options));
   }
 
   /**
@@ -114,7 +114,7 @@ final class BatchApi {
    * Fetches a large value that the answer omitted. Large values are read sequentially: the batch
    * would deadlock if later reads held memory that earlier reads wait for.
    */
-  private static KvAnswer withFullValue(Pass batch, Running running, KvAnswer answer)
+  private static KvAnswer withFullValue(Permit batch, Running running, KvAnswer answer)
       throws IOException {
     if (!(answer instanceof KvAnswer.Found found
         && !found.complete()
@@ -122,17 +122,17 @@ final class BatchApi {
       return answer;
     }
     try {
-      batch.awaitBulkTurn(found.valueBytes());
+      batch.throttleBulk(found.valueBytes());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("the server is closing", e);
     }
-    return KvCalls.await(running.pass().readLarge(get, found, running.options()));
+    return KvCalls.await(running.permit().readLarge(get, found, running.options()));
   }
 
   /** An operation counts as in flight until it is answered, even if its result is discarded. */
   private static void end(Running running) {
-    running.answer().whenComplete((_, _) -> running.pass().close());
+    running.answer().whenComplete((_, _) -> running.permit().close());
   }
 
   private static CallOptions numbered(CallOptions options, int number) {
@@ -184,6 +184,6 @@ final class BatchApi {
     json.raw(",\"group\":").string(problem.meta().group());
     json.raw(",\"code\":").string(problem.code());
     json.raw(problem.retryable() ? ",\"retryable\":true" : ",\"retryable\":false");
-    json.raw(",\"detail\":").string(problem.sentence()).raw("}");
+    json.raw(",\"detail\":").string(problem.detail()).raw("}");
   }
 }

@@ -3,7 +3,7 @@ package dev.flotilla.balancer.api;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
 import dev.flotilla.balancer.view.Feed;
-import dev.flotilla.balancer.view.Moment;
+import dev.flotilla.balancer.view.StatusSample;
 import dev.flotilla.balancer.view.Traffic;
 import dev.flotilla.client.cluster.ClusterEvent;
 import dev.flotilla.client.cluster.ClusterView;
@@ -63,16 +63,16 @@ record DashboardJson(String clusterId, long ringEpoch, OperatorServices operator
     return findings;
   }
 
-  static byte[] of(List<Moment> past) {
-    ArrayNode moments = JsonBody.array();
-    for (Moment moment : past) {
-      ObjectNode json = moments.addObject().put("at", moment.atMillis());
-      json.set("balancer", balancer(moment.traffic()));
-      moment.lost().forEach(json.putArray("lost")::add);
-      moment.endangered().forEach(json.putArray("endangered")::add);
+  static byte[] of(List<StatusSample> past) {
+    ArrayNode samples = JsonBody.array();
+    for (StatusSample sample : past) {
+      ObjectNode json = samples.addObject().put("at", sample.atMillis());
+      json.set("balancer", balancer(sample.traffic()));
+      sample.lost().forEach(json.putArray("lost")::add);
+      sample.endangered().forEach(json.putArray("endangered")::add);
     }
     ObjectNode json = JsonBody.object();
-    json.set("moments", moments);
+    json.set("moments", samples);
     return JsonBody.bytes(json);
   }
 

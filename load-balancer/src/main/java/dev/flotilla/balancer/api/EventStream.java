@@ -57,21 +57,21 @@ final class EventStream {
       out.write(utf8("retry: " + RETRY_MILLIS + "\n\n"));
       event(out, "event: past", DashboardJson.of(watcher.past()));
       out.flush();
-      for (Optional<ClusterWatch.News> news = watcher.next();
-          news.isPresent() && gate.permits(caller, Level.OBSERVE);
-          news = watcher.next()) {
-        send(news.get(), out);
+      for (Optional<ClusterWatch.Update> update = watcher.next();
+          update.isPresent() && gate.permits(caller, Level.OBSERVE);
+          update = watcher.next()) {
+        send(update.get(), out);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void send(ClusterWatch.News news, OutputStream out) throws IOException {
-    for (Feed.Item item : news.items()) {
+  private void send(ClusterWatch.Update update, OutputStream out) throws IOException {
+    for (Feed.Item item : update.items()) {
       event(out, "event: feed\nid: " + item.id(), DashboardJson.of(item));
     }
-    ClusterWatch.Snapshot snapshot = news.snapshot();
+    ClusterWatch.Snapshot snapshot = update.snapshot();
     if (snapshot != null) {
       event(out, "event: cluster", json.of(snapshot));
     }

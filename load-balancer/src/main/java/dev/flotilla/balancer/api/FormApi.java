@@ -92,7 +92,7 @@ final class FormApi {
                 .put("response", "")
                 .put("error_code", problem.code())
                 .put("outcome", problem.outcome().text())
-                .put("message", problem.sentence()))
+                .put("message", problem.detail()))
         .errorHeaders(problem);
   }
 

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
@@ -38,12 +38,12 @@ public final class KvCalls {
    * completes with {@link HttpProblem} when the operation fails.
    */
   CompletableFuture<KvAnswer> execute(WebRequest request, KvRequest call) {
-    return request.pass().execute(call, CallHeaders.parse(request)).thenApply(this::successful);
+    return request.permit().execute(call, CallHeaders.parse(request)).thenApply(this::successful);
   }
 
   /** Reads a value of any size, otherwise like {@link #execute(WebRequest, KvRequest)}. */
   CompletableFuture<KvAnswer> read(WebRequest request, KvRequest.Get get) {
-    return request.pass().read(get, CallHeaders.parse(request)).thenApply(this::successful);
+    return request.permit().read(get, CallHeaders.parse(request)).thenApply(this::successful);
   }
 
   /**
@@ -51,8 +51,8 @@ public final class KvCalls {
    *
    * @throws HttpProblem when the operation fails
    */
-  public KvAnswer execute(Pass pass, KvRequest call, CallOptions options) {
-    return successful(await(pass.execute(call, options)));
+  public KvAnswer execute(Permit permit, KvRequest call, CallOptions options) {
+    return successful(await(permit.execute(call, options)));
   }
 
   private KvAnswer successful(KvAnswer answer) {

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.balancer.http.QueryString;
@@ -10,7 +10,7 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KeyWalk;
+import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.ScanCursor;
@@ -26,11 +26,11 @@ final class ListApi {
   private static final int MAX_KEYS = 1_000;
 
   private final KvCalls calls;
-  private final KeyWalk walk;
+  private final MergingScan walk;
 
   ListApi(KvCalls calls) {
     this.calls = calls;
-    this.walk = new KeyWalk(calls.service, System::nanoTime);
+    this.walk = new MergingScan(calls.service, System::nanoTime);
   }
 
   Route route() {
@@ -46,8 +46,8 @@ final class ListApi {
     KvRequest.Scan scan = new KvRequest.Scan(range(query), limit, withValues);
     calls.check(scan);
     CallOptions options = CallHeaders.parse(request);
-    reserve(request.pass(), withValues ? KeyWalk.MAX_PAGE_BYTES : keyBytes(limit));
-    KvAnswer answer = KvCalls.await(request.pass().list(walk, scan, options));
+    reserve(request.permit(), withValues ? MergingScan.MAX_PAGE_BYTES : keyBytes(limit));
+    KvAnswer answer = KvCalls.await(request.permit().list(walk, scan, options));
     return switch (answer) {
       case KvAnswer.Keys page -> WebResponse.json(200, body(page).toBuffer());
       case KvAnswer.Failed failed -> throw calls.problem(failed);
@@ -72,13 +72,13 @@ final class ListApi {
   }
 
   private int keyBytes(int limit) {
-    return Math.min(KeyWalk.MAX_PAGE_BYTES, limit * calls.gate.limits().maxKeyBytes());
+    return Math.min(MergingScan.MAX_PAGE_BYTES, limit * calls.gate.limits().maxKeyBytes());
   }
 
   /** Waits until memory for the largest possible page is reserved. */
-  private void reserve(Pass pass, int bytes) {
+  private void reserve(Permit permit, int bytes) {
     long timeoutNanos = calls.gate.limits().maxTimeout().toNanos();
-    if (bytes > Gate.SMALL_BYTES && !KvCalls.await(pass.reserve(bytes, timeoutNanos))) {
+    if (bytes > Gate.SMALL_BYTES && !KvCalls.await(permit.reserve(bytes, timeoutNanos))) {
       throw HttpProblem.overloaded(429, "there is no memory for a page; a lower limit needs less");
     }
   }

@@ -58,7 +58,7 @@ final class OperatorApi {
       long startNanos = System.nanoTime();
       commits.add(
           request
-              .pass()
+              .permit()
               .execute(new KvRequest.Probe(group.id()), CallOptions.DEFAULT)
               .thenApply(answer -> new Commit(answer, System.nanoTime() - startNanos)));
     }
@@ -90,7 +90,7 @@ final class OperatorApi {
     requireAudit(calls.gate);
     String name =
         JsonBody.strings(request.body(), Set.of("group"), Set.of()).getOrDefault("group", "");
-    ClusterView cluster = KvCalls.await(operator.monitor().look(calls.service.groups(), List.of()));
+    ClusterView cluster = KvCalls.await(operator.monitor().fetchView(calls.service.groups(), List.of()));
     ClusterView.Group group =
         cluster.groups().stream()
             .filter(view -> view.name().equals(name))

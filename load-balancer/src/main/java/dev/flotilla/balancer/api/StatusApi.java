@@ -117,7 +117,7 @@ record StatusApi(
 
   /** Groups with leader, term and members, from the nodes' current status. */
   private WebResponse status(WebRequest request) {
-    ClusterView cluster = KvCalls.await(operator.monitor().look(service.groups(), List.of()));
+    ClusterView cluster = KvCalls.await(operator.monitor().fetchView(service.groups(), List.of()));
     ObjectNode json =
         JsonBody.object()
             .put("clusterId", clusterId)

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.ChunkedBody;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -51,15 +51,15 @@ final class WatchApi {
             .map(text ->
                 WatchPosition.parse(text)
                     .orElseThrow(() -> HttpProblem.badRequest("the event id is invalid")));
-    KvAnswer.Failed refused = request.pass().decideWatch(range);
+    KvAnswer.Failed refused = request.permit().decideWatch(range);
     if (refused != null) {
       throw calls.failure(refused);
     }
-    if (!request.pass().becomeWaiting()) {
+    if (!request.permit().becomeWaiting()) {
       throw HttpProblem.overloaded(429, "too many watches are open");
     }
     ChunkedBody body = new ChunkedBody();
-    KeyWatch watch = feeds.watch(range, from, new Stream(body, range, request.pass()));
+    KeyWatch watch = feeds.watch(range, from, new Stream(body, range, request.permit()));
     body.onReady(watch::resume);
     body.write(utf8(RETRY));
     request.onHangUp(watch::close);
@@ -83,7 +83,7 @@ final class WatchApi {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private record Stream(ChunkedBody body, KeyInterval range, Pass pass)
+  private record Stream(ChunkedBody body, KeyInterval range, Permit permit)
       implements KeyWatch.Listener {
     @Override
     public boolean isReady() {
@@ -92,7 +92,7 @@ final class WatchApi {
 
     @Override
     public boolean isPermitted() {
-      return pass.mayRead(range);
+      return permit.mayRead(range);
     }
 
     @Override

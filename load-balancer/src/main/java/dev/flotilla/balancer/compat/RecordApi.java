@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.compat;
 
 import dev.flotilla.balancer.api.KvCalls;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
@@ -64,7 +64,7 @@ public final class RecordApi {
             JsonBody.object()
                 .put("data", fields.get("data"))
                 .put("source", fields.getOrDefault("source", "")));
-    return append(request.pass(), value);
+    return append(request.permit(), value);
   }
 
   /**
@@ -72,14 +72,14 @@ public final class RecordApi {
    *
    * @throws HttpProblem when it fails
    */
-  private WebResponse append(Pass pass, byte[] record) {
+  private WebResponse append(Permit permit, byte[] record) {
     if (!acquireLock()) {
       throw HttpProblem.overloaded(429, "too many records wait to be appended");
     }
     try {
       for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-        long id = nextNumber(pass);
-        if (put(pass, id, record) instanceof KvAnswer.Written written) {
+        long id = nextNumber(permit);
+        if (put(permit, id, record) instanceof KvAnswer.Written written) {
           ObjectNode json = JsonBody.object().put("success", true).put("entryId", id);
           json.put("leader", calls.leaderOf(written.group()));
           return WebResponse.json(200, json).meta(calls.meta(written));
@@ -101,37 +101,37 @@ public final class RecordApi {
     }
   }
 
-  private long nextNumber(Pass pass) {
-    KvAnswer answer = add(pass, 1, 1, Long.MAX_VALUE);
+  private long nextNumber(Permit permit) {
+    KvAnswer answer = add(permit, 1, 1, Long.MAX_VALUE);
     if (answer instanceof KvAnswer.Added added) {
       return added.sum();
     }
     throw calls.problem(answer);
   }
 
-  private KvAnswer put(Pass pass, long id, byte[] record) {
+  private KvAnswer put(Permit permit, long id, byte[] record) {
     try {
       return calls.execute(
-          pass, new KvRequest.Put(key(id), record, Precondition.ABSENT, 0), CallOptions.DEFAULT);
+          permit, new KvRequest.Put(key(id), record, Precondition.ABSENT, 0), CallOptions.DEFAULT);
     } catch (HttpProblem e) {
       if (e.outcome() == OutcomeCode.NOT_APPLIED) {
-        releaseNumber(pass, id);
+        releaseNumber(permit, id);
       }
       throw e;
     }
   }
 
   /** Releases a number, unless a later one has been allocated. */
-  private void releaseNumber(Pass pass, long id) {
+  private void releaseNumber(Permit permit, long id) {
     try {
-      add(pass, -1, id - 1, id - 1);
+      add(permit, -1, id - 1, id - 1);
     } catch (HttpProblem e) {
       LOG.info("event=record-number-unused number={} reason={}", id, e.getMessage());
     }
   }
 
-  private KvAnswer add(Pass pass, long delta, long min, long max) {
-    return calls.execute(pass, new KvRequest.Add(LAST, delta, min, max, 0), CallOptions.DEFAULT);
+  private KvAnswer add(Permit permit, long delta, long min, long max) {
+    return calls.execute(permit, new KvRequest.Add(LAST, delta, min, max, 0), CallOptions.DEFAULT);
   }
 
   private static byte[] key(long id) {

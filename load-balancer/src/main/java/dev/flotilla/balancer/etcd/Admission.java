@@ -6,7 +6,7 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
@@ -33,12 +33,12 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits every gRPC call at the gate. While the call runs, its {@link Pass} is in the gRPC context.
+ * Admits every gRPC call at the gate. While the call runs, its {@link Permit} is in the gRPC context.
  * A call over the limits fails with {@code RESOURCE_EXHAUSTED} and etcd's error text.
  */
 public final class Admission implements ServerInterceptor {
-  /** The pass of the current call. The interceptor closes it. */
-  static final Context.Key<Pass> PASS = Context.key("flotilla-pass");
+  /** The permit of the current call. The interceptor closes it. */
+  static final Context.Key<Permit> PERMIT = Context.key("flotilla-permit");
 
   /** Whether the call fails while there is no leader, so that its client tries another address. */
   static final Context.Key<Boolean> NEEDS_LEADER = Context.keyWithDefault("hasleader", false);
@@ -107,35 +107,35 @@ public final class Admission implements ServerInterceptor {
       return refuse(call, refusal);
     }
     boolean waits = waits(call.getMethodDescriptor());
-    Pass pass = waits ? gate.enterToWait(caller) : gate.enter(caller);
-    if (pass == null) {
+    Permit permit = waits ? gate.enterToWait(caller) : gate.enter(caller);
+    if (permit == null) {
       gate.disconnect(caller);
       return refuse(call, REFUSED.asRuntimeException());
     }
     Runnable end =
         () -> {
-          pass.close();
+          permit.close();
           gate.disconnect(caller);
         };
     try {
-      Context context = context(Context.current(), pass, headers.get(HAS_LEADER));
+      Context context = context(Context.current(), permit, headers.get(HAS_LEADER));
       ServerCall.Listener<Q> service = Contexts.interceptCall(context, call, headers, next);
       boolean oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
       return new Admitted<>(
           service,
           call,
-          oneRequest ? pass : null,
+          oneRequest ? permit : null,
           () -> !oneRequest || gate.permits(caller, needed),
           end);
     } catch (RuntimeException e) {
-      end.run(); // no listener exists yet to release the pass
+      end.run(); // no listener exists yet to release the permit
       throw e;
     }
   }
 
   /** The context of an admitted call with this value of the header {@code hasleader}. */
-  public static Context context(Context parent, Pass pass, @Nullable String hasLeader) {
-    Context admitted = parent.withValue(PASS, pass);
+  public static Context context(Context parent, Permit permit, @Nullable String hasLeader) {
+    Context admitted = parent.withValue(PERMIT, permit);
     return "true".equals(hasLeader) ? admitted.withValue(NEEDS_LEADER, true) : admitted;
   }
 
@@ -164,7 +164,7 @@ public final class Admission implements ServerInterceptor {
 
   private static final class Admitted<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
-    private final @Nullable Pass receiving;
+    private final @Nullable Permit receiving;
     private final BooleanSupplier stillPermitted;
     private final Runnable end;
     private boolean refused;
@@ -175,7 +175,7 @@ public final class Admission implements ServerInterceptor {
     Admitted(
         ServerCall.Listener<Q> service,
         ServerCall<Q, ?> call,
-        @Nullable Pass receiving,
+        @Nullable Permit receiving,
         BooleanSupplier stillPermitted,
         Runnable end) {
       super(service);

@@ -6,7 +6,7 @@ import dev.flotilla.balancer.access.AccessChangeException;
 import dev.flotilla.balancer.access.AccessChangeException.Reason;
 import dev.flotilla.balancer.access.AccessChanges;
 import dev.flotilla.balancer.access.AccessControl;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
@@ -75,7 +75,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
       client.onError(EtcdErrors.error(Status.FAILED_PRECONDITION, "authentication is not enabled"));
       return;
     }
-    Pass pass = EtcdCall.current().pass();
+    Permit permit = EtcdCall.current().permit();
     send(
         access
             .logIn(request.getName(), request.getPassword())
@@ -85,7 +85,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
               }
               // Truncated, because the name is untrusted input.
               String name = JsonBody.shortened(request.getName());
-              pass.audit().logInRefused(pass.caller(), "wrong password for " + name);
+              permit.audit().logInRefused(permit.caller(), "wrong password for " + name);
               throw EtcdErrors.error(
                   Status.INVALID_ARGUMENT, "authentication failed, invalid user ID or password");
             }),
@@ -300,8 +300,8 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
       CompletableFuture<UnaryOperator<AccessTable>> change,
       A response,
       StreamObserver<A> client) {
-    Pass pass = EtcdCall.current().pass();
-    if (pass.audit().refuses()) {
+    Permit permit = EtcdCall.current().permit();
+    if (permit.audit().refuses()) {
       client.onError(EtcdErrors.error(Status.UNAVAILABLE, "the audit log cannot be written"));
       return;
     }
@@ -310,7 +310,7 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
             .thenCompose(access::change)
             .whenComplete((_, error) -> {
               String result = error == null ? "done" : String.valueOf(error(error).getMessage());
-              pass.audit().admin(pass.caller(), "access " + text, result);
+              permit.audit().admin(permit.caller(), "access " + text, result);
             })
             .thenApply(_ -> response),
         client);

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.Context;
@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The context of an etcd call in progress.
  *
- * @param pass the client's permissions and memory quota
+ * @param permit the client's permissions and memory quota
  * @param deadline null = the router's default
  * @param needsLeader whether the call fails instead of waiting while there is no leader
  */
-record EtcdCall(Pass pass, @Nullable Deadline deadline, boolean needsLeader) {
+record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader) {
 
   /** A range with a larger answer is refused. Clients read it in parts, with a limit. */
   private static final int MAX_RANGE_BYTES = 64 << 20;
@@ -29,22 +29,22 @@ record EtcdCall(Pass pass, @Nullable Deadline deadline, boolean needsLeader) {
 
   /** The call that the current thread has just received. */
   static EtcdCall current() {
-    Pass pass = Admission.PASS.get();
-    if (pass == null) {
+    Permit permit = Admission.PERMIT.get();
+    if (permit == null) {
       throw new IllegalStateException("a client's call has not passed the gate");
     }
-    return new EtcdCall(pass, Context.current().getDeadline(), Admission.NEEDS_LEADER.get());
+    return new EtcdCall(permit, Context.current().getDeadline(), Admission.NEEDS_LEADER.get());
   }
 
   /**
    * Throws unless the client has permission for all these keys of a lease.
    *
-   * @param right {@link Pass#mayRead} or {@link Pass#mayWrite}
+   * @param right {@link Permit#mayRead} or {@link Permit#mayWrite}
    */
   void requireLeased(List<ByteString> keys, Predicate<KeyInterval> right) {
     for (ByteString key : keys) {
       if (!right.test(KeyInterval.ofKey(key))) {
-        pass.audit().denied(pass.caller(), "lease", List.of(key));
+        permit.audit().denied(permit.caller(), "lease", List.of(key));
         throw EtcdErrors.permissionDenied();
       }
     }
@@ -57,12 +57,12 @@ record EtcdCall(Pass pass, @Nullable Deadline deadline, boolean needsLeader) {
 
   /** A larger answer is refused at once: its memory could never be reserved. */
   long maxAnswerBytes() {
-    return Math.min(MAX_RANGE_BYTES, pass.maxAnswerBytes());
+    return Math.min(MAX_RANGE_BYTES, permit.maxAnswerBytes());
   }
 
   /** Waits for memory for a part of the answer. Completes with an error when there is none. */
   CompletableFuture<@Nullable Void> reserve(int bytes) {
-    return pass.reserve(bytes, Math.min(leftNanos(), MEMORY_WAIT_NANOS))
+    return permit.reserve(bytes, Math.min(leftNanos(), MEMORY_WAIT_NANOS))
         .thenApply(reserved -> {
           if (!reserved) {
             throw EtcdErrors.tooManyRequests();

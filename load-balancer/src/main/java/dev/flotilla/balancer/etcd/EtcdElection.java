@@ -36,15 +36,15 @@ final class EtcdElection extends ElectionGrpc.ElectionImplBase {
         request.getValue(),
         request.getLease(),
         NOT_LEADER,
-        turn ->
+        acquired ->
             CampaignResponse.newBuilder()
-                .setHeader(turn.header())
+                .setHeader(acquired.header())
                 .setLeader(
                     LeaderKey.newBuilder()
                         .setName(request.getName())
-                        .setKey(turn.key())
-                        .setRev(turn.createRevision())
-                        .setLease(turn.lease()))
+                        .setKey(acquired.key())
+                        .setRev(acquired.createRevision())
+                        .setLease(acquired.lease()))
                 .build());
   }
 

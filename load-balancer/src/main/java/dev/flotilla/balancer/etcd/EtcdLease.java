@@ -84,7 +84,7 @@ final class EtcdLease extends LeaseGrpc.LeaseImplBase {
                 ByteString.EMPTY,
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID()))
             .thenApply(found -> {
-              call.requireLeased(found.getKeysList(), call.pass()::mayRead);
+              call.requireLeased(found.getKeysList(), call.permit()::mayRead);
               return found.build();
             }),
         client);

@@ -27,7 +27,7 @@ final class EtcdLock extends LockGrpc.LockImplBase {
         ByteString.EMPTY,
         request.getLease(),
         "mutex: session is expired",
-        turn -> LockResponse.newBuilder().setHeader(turn.header()).setKey(turn.key()).build());
+        acquired -> LockResponse.newBuilder().setHeader(acquired.header()).setKey(acquired.key()).build());
   }
 
   /** Succeeds even if the key no longer exists. */

@@ -62,7 +62,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
 
   /** Completes when the client may execute the command. Nothing has been written if it fails. */
   CompletableFuture<?> authorise(Command command, EtcdCall call) {
-    KvAnswer.Failed refused = call.pass().decide(new MvccRequest.Execute(group, command));
+    KvAnswer.Failed refused = call.permit().decide(new MvccRequest.Execute(group, command));
     return refused == null
         ? LeaseRights.check(this, call, command)
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
@@ -78,7 +78,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   }
 
   CompletableFuture<MvccAnswer.Read> read(MvccRequest.Read request, EtcdCall call) {
-    KvAnswer.Failed refused = call.pass().decide(request);
+    KvAnswer.Failed refused = call.permit().decide(request);
     return refused == null
         ? read(request, call.options())
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));

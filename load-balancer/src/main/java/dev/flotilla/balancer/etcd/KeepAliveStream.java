@@ -36,7 +36,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   public void onNext(LeaseKeepAliveRequest request) {
     long lease = request.getID();
     loop.execute(() -> {
-      if (!ended && !call.pass().isUser()) {
+      if (!ended && !call.permit().isUser()) {
         fail(EtcdErrors.invalidToken().getStatus());
       } else if (!ended) {
         unanswered++;

@@ -87,7 +87,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
               long revision = event.getKv().getModRevision();
               if (!hasLeader
                   || event.getType() == Event.EventType.DELETE
-                  || !call.pass().mayRead(interval)) {
+                  || !call.permit().mayRead(interval)) {
                 stopWatching();
                 lookUp(revision);
                 return true;
@@ -134,7 +134,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
 
   @Override
   void tick(long nowNanos) {
-    if (!call.pass().mayRead(KeyInterval.ofPrefix(QueueRequests.prefix(name)))) {
+    if (!call.permit().mayRead(KeyInterval.ofPrefix(QueueRequests.prefix(name)))) {
       fail(EtcdErrors.ofLock(EtcdErrors.permissionDenied(), call).getStatus());
     }
   }

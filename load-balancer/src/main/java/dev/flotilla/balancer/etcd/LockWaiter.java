@@ -37,7 +37,7 @@ final class LockWaiter<A> extends OpenCall<A> {
    * @param key exists for as long as the lock is held
    * @param createRevision the fencing token: each holder has a greater one than those before
    */
-  record Turn(ByteString key, long createRevision, long lease, ResponseHeader header) {}
+  record Acquired(ByteString key, long createRevision, long lease, ResponseHeader header) {}
 
   /** Attempts of a write whose outcome is unknown, one second apart. */
   private static final int MAX_ATTEMPTS = 60;
@@ -49,7 +49,7 @@ final class LockWaiter<A> extends OpenCall<A> {
   private final ByteString name;
   private final ByteString value;
   private final String expiredMessage;
-  private final Function<Turn, A> response;
+  private final Function<Acquired, A> response;
   private final List<Watcher> watchers = new ArrayList<>();
   private long lease;
   private ByteString key;
@@ -80,7 +80,7 @@ final class LockWaiter<A> extends OpenCall<A> {
       ByteString value,
       long lease,
       String expiredMessage,
-      Function<Turn, A> response) {
+      Function<Acquired, A> response) {
     super(queues.calls, call, client);
     this.queues = queues;
     this.name = name;
@@ -327,7 +327,7 @@ final class LockWaiter<A> extends OpenCall<A> {
     writtenAt = 0; // the client now owns the key
     end();
     queues.noteGranted(key, createRevision);
-    client.onNext(response.apply(new Turn(key, createRevision, lease, header)));
+    client.onNext(response.apply(new Acquired(key, createRevision, lease, header)));
     client.onCompleted();
   }
 

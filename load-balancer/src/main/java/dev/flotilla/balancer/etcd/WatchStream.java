@@ -122,7 +122,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
 
     boolean isPermitted() {
-      return call.pass().mayRead(interval);
+      return call.permit().mayRead(interval);
     }
 
     private boolean wants(Event event) {
@@ -195,7 +195,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     WatchCreateRequest request =
         received.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
     Consumer<MvccAnswer.Read> answer =
-        call.pass().holdWatch(bytes(request))
+        call.permit().holdWatch(bytes(request))
             ? now -> create(request, now)
             : now -> refuse(store.header(now), "too many watches of one caller");
     loop.execute(() -> withState(answer.andThen(_ -> requestNext())));
@@ -233,7 +233,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     KeyInterval interval = KeyInterval.of(key, request.getRangeEnd());
     String refusal = refusal(request, interval);
     if (refusal != null) {
-      call.pass().releaseWatch(bytes(request));
+      call.permit().releaseWatch(bytes(request));
       refuse(header, refusal);
       return;
     }
@@ -258,7 +258,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private @Nullable String refusal(WatchCreateRequest request, KeyInterval interval) {
-    KvAnswer.Failed refused = call.pass().decideWatch(interval);
+    KvAnswer.Failed refused = call.permit().decideWatch(interval);
     if (refused != null) {
       return refused.code() == KvAnswer.FailureCode.FORBIDDEN
           ? PERMISSION_DENIED
@@ -303,7 +303,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private void forget(Watch watch) {
     feed.remove(watch);
     watches.remove(watch.id);
-    call.pass().releaseWatch(bytes(watch.request));
+    call.permit().releaseWatch(bytes(watch.request));
   }
 
   /**

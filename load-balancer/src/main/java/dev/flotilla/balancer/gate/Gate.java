@@ -70,7 +70,7 @@ public final class Gate {
     this.service = service;
     this.values = new ValueReader(service, System::nanoTime);
     this.limits = limits;
-    this.memory = new MemoryBudget(limits.maxMemoryBytes(), Pass.COPIES * MIN_SHARE_BYTES);
+    this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
     Gauge.builder("flotilla_balancer_in_flight", operations, AtomicInteger::get)
         .description("Operations in flight.")
         .register(registry);
@@ -222,17 +222,17 @@ public final class Gate {
   }
 
   /** Admits one operation; null when too many are in flight. */
-  public @Nullable Pass enter(Caller caller) {
+  public @Nullable Permit enter(Caller caller) {
     pacer.countRequest();
     return enter(caller, limits.maxOperations());
   }
 
   /** Admits one more operation of a batch. Batches may use only half of the limit. */
-  @Nullable Pass enterBatch(Caller caller) {
+  @Nullable Permit enterBatch(Caller caller) {
     return enter(caller, limits.maxOperations() / 2);
   }
 
-  private @Nullable Pass enter(Caller caller, int maxOperations) {
+  private @Nullable Permit enter(Caller caller, int maxOperations) {
     int share = Math.max(1, maxOperations / GateLimits.CALLER_SHARE);
     if (caller.usage.operations.incrementAndGet() > share) {
       caller.usage.operations.decrementAndGet();
@@ -242,16 +242,16 @@ public final class Gate {
       end(caller);
       return null;
     }
-    return new Pass(this, caller, Pass.Counted.OPERATION);
+    return new Permit(this, caller, Permit.Counted.OPERATION);
   }
 
   /**
    * Admits a long-lived call, such as a watch; null when too many are open. It does not count
    * against the operation limit, because clients never retry a refused watch.
    */
-  public @Nullable Pass enterToWait(Caller caller) {
-    Pass pass = new Pass(this, caller, Pass.Counted.NOTHING);
-    return pass.becomeWaiting() ? pass : null;
+  public @Nullable Permit enterToWait(Caller caller) {
+    Permit permit = new Permit(this, caller, Permit.Counted.NOTHING);
+    return permit.becomeWaiting() ? permit : null;
   }
 
   /**

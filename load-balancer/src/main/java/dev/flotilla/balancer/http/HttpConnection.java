@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.gate.Caller;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
 import dev.flotilla.net.Network;
@@ -236,12 +236,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void admit(HttpRequest next, String path, @Nullable String query) {
     Caller caller = callers.of(next.headers(), route.level(), path);
-    Pass pass = route.admitted() ? port.gate.enter(caller) : null;
-    if (route.admitted() && pass == null) {
+    Permit permit = route.admitted() ? port.gate.enter(caller) : null;
+    if (route.admitted() && permit == null) {
       throw HttpProblem.overloaded(429, "too many requests are in flight");
     }
     // Stored before the check, so that the request is released if the check throws.
-    WebRequest incoming = new WebRequest(this, next, path, query, route, caller, pass);
+    WebRequest incoming = new WebRequest(this, next, path, query, route, caller, permit);
     request = incoming;
     incoming.check();
   }

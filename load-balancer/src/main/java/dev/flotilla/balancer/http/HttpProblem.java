@@ -15,7 +15,7 @@ public final class HttpProblem extends RuntimeException {
   private final String code;
   private final OutcomeCode outcome;
   private final boolean retryable;
-  private final String sentence;
+  private final String detail;
   private final ResponseMeta meta;
 
   public HttpProblem(
@@ -24,57 +24,57 @@ public final class HttpProblem extends RuntimeException {
       OutcomeCode outcome,
       boolean retryable,
       ResponseMeta meta,
-      String sentence) {
-    super(sentence, null, false, false);
+      String detail) {
+    super(detail, null, false, false);
     this.status = status;
     this.code = code;
     this.outcome = outcome;
     this.retryable = retryable;
-    this.sentence = sentence;
+    this.detail = detail;
     this.meta = meta;
   }
 
   /** Refused before it was sent to a group. It had no effect, and a retry fails too. */
-  public static HttpProblem refused(int status, String code, String sentence) {
+  public static HttpProblem refused(int status, String code, String detail) {
     return new HttpProblem(
-        status, code, OutcomeCode.NOT_APPLIED, false, ResponseMeta.NONE, sentence);
+        status, code, OutcomeCode.NOT_APPLIED, false, ResponseMeta.NONE, detail);
   }
 
-  public static HttpProblem badRequest(String sentence) {
-    return refused(400, "BAD_REQUEST", sentence);
+  public static HttpProblem badRequest(String detail) {
+    return refused(400, "BAD_REQUEST", detail);
   }
 
   /** Credentials are missing or invalid. */
-  public static HttpProblem unauthenticated(String sentence) {
-    return refused(401, "UNAUTHENTICATED", sentence);
+  public static HttpProblem unauthenticated(String detail) {
+    return refused(401, "UNAUTHENTICATED", detail);
   }
 
-  public static HttpProblem notFound(String sentence) {
-    return refused(404, "NOT_FOUND", sentence);
+  public static HttpProblem notFound(String detail) {
+    return refused(404, "NOT_FOUND", detail);
   }
 
-  public static HttpProblem conflict(String sentence) {
-    return refused(409, "CONFLICT", sentence);
+  public static HttpProblem conflict(String detail) {
+    return refused(409, "CONFLICT", detail);
   }
 
-  public static HttpProblem tooLarge(String sentence) {
-    return refused(413, "TOO_LARGE", sentence);
+  public static HttpProblem tooLarge(String detail) {
+    return refused(413, "TOO_LARGE", detail);
   }
 
-  public static HttpProblem overloaded(int status, String sentence) {
+  public static HttpProblem overloaded(int status, String detail) {
     return new HttpProblem(
-        status, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, sentence);
+        status, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
   }
 
   /** A bug. */
-  public static HttpProblem internal(ResponseMeta meta, String sentence) {
-    return new HttpProblem(500, "INTERNAL", OutcomeCode.UNKNOWN, false, meta, sentence);
+  public static HttpProblem internal(ResponseMeta meta, String detail) {
+    return new HttpProblem(500, "INTERNAL", OutcomeCode.UNKNOWN, false, meta, detail);
   }
 
   /** No answer came, so the request may have taken effect. */
-  public static HttpProblem unconfirmed(String sentence) {
+  public static HttpProblem unconfirmed(String detail) {
     return new HttpProblem(
-        503, "UNAVAILABLE", OutcomeCode.UNKNOWN, true, ResponseMeta.NONE, sentence);
+        503, "UNAVAILABLE", OutcomeCode.UNKNOWN, true, ResponseMeta.NONE, detail);
   }
 
   public int status() {
@@ -97,8 +97,8 @@ public final class HttpProblem extends RuntimeException {
     return meta;
   }
 
-  public String sentence() {
-    return sentence;
+  public String detail() {
+    return detail;
   }
 
   ObjectNode document() {
@@ -106,7 +106,7 @@ public final class HttpProblem extends RuntimeException {
         .put("type", "about:blank")
         .put("title", title())
         .put("status", status)
-        .put("detail", sentence)
+        .put("detail", detail)
         .put("code", code)
         .put("outcome", outcome.text())
         .put("retryable", retryable)

@@ -3,7 +3,7 @@ package dev.flotilla.balancer.http;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.Routes.Route;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -27,13 +27,13 @@ public final class WebRequest {
   private final int announcedBytes;
   private final Level level;
   private final Caller caller;
-  private final @Nullable Pass pass;
+  private final @Nullable Permit permit;
   private byte[] body = {};
   private int received;
   private boolean isQuery;
 
   /**
-   * @param pass null on routes for operators
+   * @param permit null on routes for operators
    */
   WebRequest(
       HttpConnection connection,
@@ -42,7 +42,7 @@ public final class WebRequest {
       @Nullable String query,
       Route route,
       Caller caller,
-      @Nullable Pass pass) {
+      @Nullable Permit permit) {
     this.connection = connection;
     this.head = head;
     this.path = path;
@@ -50,7 +50,7 @@ public final class WebRequest {
     this.maxBodyBytes = route.maxBodyBytes();
     this.level = route.level();
     this.caller = caller;
-    this.pass = pass;
+    this.permit = permit;
     this.announcedBytes = (int) Math.min(HttpUtil.getContentLength(head, 0L), maxBodyBytes);
   }
 
@@ -86,11 +86,11 @@ public final class WebRequest {
    *
    * @throws IllegalStateException on a route for operators, which has none
    */
-  public Pass pass() {
-    if (pass == null) {
+  public Permit permit() {
+    if (permit == null) {
       throw new IllegalStateException(path + " executes no operations");
     }
-    return pass;
+    return permit;
   }
 
   /**
@@ -140,7 +140,7 @@ public final class WebRequest {
     if (count > maxBodyBytes - received) {
       throw tooLarge();
     }
-    if (pass != null && !pass.receive(count)) {
+    if (permit != null && !permit.receive(count)) {
       throw HttpProblem.overloaded(429, "the requests in flight use all memory for requests");
     }
     int needed = received + count;
@@ -152,22 +152,22 @@ public final class WebRequest {
   }
 
   /**
-   * Completes the body, and admits a request that has no pass. Such requests are small and count
+   * Completes the body, and admits a request that has no permit. Such requests are small and count
    * only once fully received, so stalled senders cannot use up the limit.
    *
    * @throws HttpProblem 429
    */
   void complete(Gate gate) {
-    isQuery = pass == null && gate.enterQuery(caller, level);
-    if (pass == null && !isQuery) {
+    isQuery = permit == null && gate.enterQuery(caller, level);
+    if (permit == null && !isQuery) {
       throw HttpProblem.overloaded(429, "too many requests are in flight");
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);
   }
 
   void close(Gate gate) {
-    if (pass != null) {
-      pass.close();
+    if (permit != null) {
+      permit.close();
     } else if (isQuery) {
       gate.leaveQuery(caller);
     }

@@ -88,8 +88,8 @@ public final class ClusterWatch implements AutoCloseable {
    *
    * @param snapshot null when there is no newer one
    */
-  public record News(@Nullable Snapshot snapshot, List<Feed.Item> items) {
-    public News {
+  public record Update(@Nullable Snapshot snapshot, List<Feed.Item> items) {
+    public Update {
       items = List.copyOf(items);
     }
   }
@@ -99,16 +99,16 @@ public final class ClusterWatch implements AutoCloseable {
     // Guarded by the watch.
     private @Nullable Snapshot unseen;
     private long lastItem;
-    private final List<Moment> past;
+    private final List<StatusSample> past;
 
-    private Watcher(long lastItem, @Nullable Snapshot first, List<Moment> past) {
+    private Watcher(long lastItem, @Nullable Snapshot first, List<StatusSample> past) {
       this.lastItem = lastItem;
       this.unseen = first;
       this.past = past;
     }
 
     /** The status history before the subscription, oldest first. */
-    public List<Moment> past() {
+    public List<StatusSample> past() {
       return past;
     }
 
@@ -117,7 +117,7 @@ public final class ClusterWatch implements AutoCloseable {
      *
      * @return empty when the watch was closed
      */
-    public Optional<News> next() throws InterruptedException {
+    public Optional<Update> next() throws InterruptedException {
       synchronized (ClusterWatch.this) {
         while (!closed && unseen == null && feed.lastId() <= lastItem) {
           ClusterWatch.this.wait();
@@ -125,10 +125,10 @@ public final class ClusterWatch implements AutoCloseable {
         if (closed) {
           return Optional.empty();
         }
-        News news = new News(unseen, feed.after(lastItem));
+        Update update = new Update(unseen, feed.after(lastItem));
         lastItem = feed.lastId();
         unseen = null;
-        return Optional.of(news);
+        return Optional.of(update);
       }
     }
 
@@ -158,7 +158,7 @@ public final class ClusterWatch implements AutoCloseable {
       isFirst = watchers.isEmpty();
       watcher =
           new Watcher(
-              lastItem > feed.lastId() ? 0 : lastItem, isFirst ? null : last, history.moments());
+              lastItem > feed.lastId() ? 0 : lastItem, isFirst ? null : last, history.samples());
       watchers.add(watcher);
     }
     if (isFirst) {
@@ -190,7 +190,7 @@ public final class ClusterWatch implements AutoCloseable {
     }
     var _ =
         monitor
-            .look(service.groups(), List.of())
+            .fetchView(service.groups(), List.of())
             .thenAccept(this::publish)
             .whenComplete((_, failure) -> {
               if (failure != null) {
@@ -219,7 +219,7 @@ public final class ClusterWatch implements AutoCloseable {
     synchronized (this) {
       Snapshot snapshot = new Snapshot(cluster, diagnosis, traffic.get());
       for (ClusterEvent event : cluster.events()) {
-        if (feed.add(event) && event.kind().isSeenFromOutside()) {
+        if (feed.add(event) && event.kind().isObservedExternally()) {
           seenHere.add(event);
         }
       }

@@ -9,13 +9,13 @@ import java.util.function.Supplier;
 /** Status samples of the last 30 minutes, in steps of {@value #STEP_MILLIS} ms. Not thread-safe. */
 final class StatusHistory {
   static final long STEP_MILLIS = 5_000;
-  static final int MAX_MOMENTS = 360;
+  static final int MAX_SAMPLES = 360;
 
   /** Allows for jitter in the polling interval. */
   private static final long TOLERANCE_MILLIS = 500;
 
   private final Supplier<Traffic> traffic;
-  private final Deque<Moment> moments = new ArrayDeque<>();
+  private final Deque<StatusSample> samples = new ArrayDeque<>();
 
   /**
    * @param traffic returns the traffic since its previous call
@@ -26,23 +26,23 @@ final class StatusHistory {
 
   /** Adds a sample if a step has passed since the last one, or the clock was set back. */
   void add(long atMillis, Diagnosis diagnosis) {
-    if (!moments.isEmpty()) {
-      long since = atMillis - moments.getLast().atMillis();
+    if (!samples.isEmpty()) {
+      long since = atMillis - samples.getLast().atMillis();
       if (since >= 0 && since < STEP_MILLIS - TOLERANCE_MILLIS) {
         return;
       }
       if (since < 0) {
-        moments.clear();
+        samples.clear();
       }
     }
-    if (moments.size() == MAX_MOMENTS) {
-      moments.removeFirst();
+    if (samples.size() == MAX_SAMPLES) {
+      samples.removeFirst();
     }
-    moments.addLast(Moment.of(atMillis, traffic.get(), diagnosis));
+    samples.addLast(StatusSample.of(atMillis, traffic.get(), diagnosis));
   }
 
   /** Oldest first. */
-  List<Moment> moments() {
-    return List.copyOf(moments);
+  List<StatusSample> samples() {
+    return List.copyOf(samples);
   }
 }

@@ -24,7 +24,7 @@ import com.nimbusds.jwt.SignedJWT;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.testing.Fuzzer;
@@ -108,7 +108,7 @@ final class JwtVerifierTest {
     String bearer = "Bearer " + signed(claims());
     Principal principal = access.identify(access.rules(), bearer).orElseThrow();
     KeyInterval watched = KeyInterval.ofPrefix(ByteString.copyFromUtf8("app/"));
-    try (Pass watch = gate.enterToWait(gate.connect("10.0.0.1", principal))) {
+    try (Permit watch = gate.enterToWait(gate.connect("10.0.0.1", principal))) {
       assertThat(watch.mayRead(watched)).isTrue();
       assertThat(watch.mayWrite(watched)).as("a right of the cluster's user admin").isFalse();
       now = now.plusSeconds(600);

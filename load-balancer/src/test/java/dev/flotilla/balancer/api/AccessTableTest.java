@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 final class AccessTableTest {
   private static final FakeKv KV = new FakeKv(3);
   private static final TestAccess ACCESS = new TestAccess();
-  private static final Door DOOR = Door.guarded(KV, ACCESS);
+  private static final TestApi API = TestApi.guarded(KV, ACCESS);
 
   /** yes = the request was let in, whatever came of it; no = 403; log-in = 401. */
   private static final String EXPECTED =
@@ -75,7 +75,7 @@ final class AccessTableTest {
 
   @AfterAll
   static void close() {
-    DOOR.close();
+    API.close();
   }
 
   @Test
@@ -97,10 +97,10 @@ final class AccessTableTest {
     return BalancerApi.routes(
             KV,
             "test",
-            TestGates.open(KV, Door.LIMITS, new SimpleMeterRegistry()),
+            TestGates.open(KV, TestApi.LIMITS, new SimpleMeterRegistry()),
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
-            Door.feeds(KV),
-            DOOR.operator.door())
+            TestApi.feeds(KV),
+            API.operator.services())
         .all()
         .stream()
         .map(route -> route.method() + " " + route.path())
@@ -124,8 +124,8 @@ final class AccessTableTest {
     String body = BODIES.getOrDefault(path, "");
     HttpResponse<String> response =
         caller.equals("nobody")
-            ? DOOR.call(method, path + query, body, "Content-Type", "application/json")
-            : DOOR.call(
+            ? API.call(method, path + query, body, "Content-Type", "application/json")
+            : API.call(
                 method,
                 path + query,
                 body,
@@ -140,7 +140,7 @@ final class AccessTableTest {
     };
   }
 
-  /** Whoever guesses the client id of another user cannot use up its numbers. */
+  /** A caller that guesses the client id of another user cannot use up its numbers. */
   @Test
   void aClientIdBelongsToItsUser() {
     assertThat(identity("writer")).isEqualTo(identity("writer")).isNotEqualTo(identity("editor"));
@@ -151,7 +151,7 @@ final class AccessTableTest {
     String[] headers = {
       "Authorization", "Bearer " + user, "X-Client-Id", "shop", "X-Request-Seq", "7"
     };
-    assertThat(DOOR.call("PUT", "/v1/kv/app%2Fk", "v", headers).statusCode()).isEqualTo(201);
+    assertThat(API.call("PUT", "/v1/kv/app%2Fk", "v", headers).statusCode()).isEqualTo(201);
     return KV.lastOptions.identity();
   }
 
@@ -164,7 +164,7 @@ final class AccessTableTest {
         {"op":"put","key":"app/2","value":"v","if_absent":true}]}\
         """;
     HttpResponse<String> response =
-        DOOR.call(
+        API.call(
             "POST",
             "/v1/kv:batch",
             batch,
@@ -201,29 +201,29 @@ final class AccessTableTest {
   @Test
   void theDashboardLogsInWithACookieThatOnlyThisSiteGets() {
     HttpResponse<String> in =
-        DOOR.call(
+        API.call(
             "POST", "/api/log-in", "{\"token\":\"observer\"}", "Content-Type", "application/json");
     String cookie = in.headers().firstValue("Set-Cookie").orElseThrow();
     assertThat(cookie).contains("HttpOnly", "SameSite=Strict");
     HttpResponse<String> who =
-        DOOR.call("GET", "/api/log-in", "", "Cookie", cookie.split(";", 2)[0]);
+        API.call("GET", "/api/log-in", "", "Cookie", cookie.split(";", 2)[0]);
     assertThat(who.body()).isEqualTo("{\"user\":\"observer\"}");
     assertThat(cookie).doesNotContain("Secure");
     HttpResponse<String> encrypted =
-        DOOR.call(
+        API.call(
             "POST",
             "/api/log-in",
             "{\"token\":\"observer\"}",
             "Content-Type",
             "application/json",
             "Origin",
-            "https://127.0.0.1:" + DOOR.server.port());
+            "https://127.0.0.1:" + API.server.port());
     assertThat(encrypted.headers().firstValue("Set-Cookie").orElseThrow()).endsWith("; Secure");
   }
 
   @Test
   void theDashboardsStreamEndsWithTheRightToSeeIt() throws IOException {
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), DOOR.server.port())) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), API.server.port())) {
       socket.setSoTimeout(10_000);
       socket
           .getOutputStream()
@@ -235,8 +235,8 @@ final class AccessTableTest {
               new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
       assertThat(in.readLine()).contains("200");
       ACCESS.set(TestAccess.table().toBuilder().clearUsers().build());
-      DOOR.operator
-          .door()
+      API.operator
+          .services()
           .watch()
           .report(Kind.STEP_DOWN, Severity.INFO, "g1", "n1", "after the revocation");
       assertThat(in.lines()).noneMatch(line -> line.contains("after the revocation"));
@@ -264,6 +264,6 @@ final class AccessTableTest {
   }
 
   private static int status(String method, String path, String... headers) {
-    return DOOR.call(method, path, "", headers).statusCode();
+    return API.call(method, path, "", headers).statusCode();
   }
 }

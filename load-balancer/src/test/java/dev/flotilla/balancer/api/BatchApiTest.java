@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 final class BatchApiTest {
   private static final FakeKv KV = new FakeKv(1);
-  private static final Door DOOR = new Door(KV, Door.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
 
   @BeforeEach
   void forget() {
@@ -25,14 +25,14 @@ final class BatchApiTest {
 
   @AfterAll
   static void close() {
-    DOOR.close();
+    API.close();
   }
 
   @Test
   void eachOperationIsAnsweredAsItWouldHaveBeenAlone() {
-    DOOR.call("PUT", "/v1/kv/there", "old");
+    API.call("PUT", "/v1/kv/there", "old");
     String revision =
-        DOOR.call("HEAD", "/v1/kv/there", "").headers().firstValue("X-Flotilla-Revision").get();
+        API.call("HEAD", "/v1/kv/there", "").headers().firstValue("X-Flotilla-Revision").get();
     long base = Long.parseLong(revision);
     HttpResponse<String> answer =
         batch(
@@ -74,7 +74,7 @@ final class BatchApiTest {
 
   @Test
   void countersAndTouchesFitIntoABatch() {
-    DOOR.call("PUT", "/v1/kv/job", "todo");
+    API.call("PUT", "/v1/kv/job", "todo");
     assertThat(
             batch(
                     """
@@ -98,7 +98,7 @@ final class BatchApiTest {
 
   @Test
   void operationsOfACallerTakeConsecutiveNumbers() {
-    DOOR.call(
+    API.call(
         "POST",
         "/v1/kv:batch",
         "{\"ops\":[{\"op\":\"put\",\"key\":\"a\",\"value\":\"\"},"
@@ -183,7 +183,7 @@ final class BatchApiTest {
 
   @Test
   void aBatchIsJsonOfABoundedSize() {
-    assertThat(DOOR.call("POST", "/v1/kv:batch", "{}", "Content-Type", "text/plain").statusCode())
+    assertThat(API.call("POST", "/v1/kv:batch", "{}", "Content-Type", "text/plain").statusCode())
         .isEqualTo(415);
     assertThat(batch(" ".repeat((8 << 20) + 1)).statusCode()).isEqualTo(413);
     assertThat(
@@ -195,7 +195,7 @@ final class BatchApiTest {
   @Test
   void aBatchGoesOnOneByOneWhileItsCallerHasTooManyOperationsInFlight() {
     GateLimits limits = new GateLimits(4_096, 1 << 20, 4, 64 << 20, Duration.ofSeconds(5));
-    try (Door narrow = new Door(KV, limits)) {
+    try (TestApi narrow = new TestApi(KV, limits)) {
       String results =
           narrow
               .call("POST", "/v1/kv:batch", operations(200), "Content-Type", "application/json")
@@ -206,7 +206,7 @@ final class BatchApiTest {
 
   @Test
   void aBatchDoesNotReadFarAheadWhenValuesAreLarge() {
-    DOOR.call("PUT", "/v1/kv/large", "x".repeat(Gate.SMALL_BYTES + 1));
+    API.call("PUT", "/v1/kv/large", "x".repeat(Gate.SMALL_BYTES + 1));
     KV.seen.clear();
     String get = "{\"op\":\"get\",\"key\":\"large\"},";
     assertThat(
@@ -229,6 +229,6 @@ final class BatchApiTest {
   }
 
   private static HttpResponse<String> batch(String body) {
-    return DOOR.call("POST", "/v1/kv:batch", body, "Content-Type", "application/json");
+    return API.call("POST", "/v1/kv:batch", body, "Content-Type", "application/json");
   }
 }

@@ -34,7 +34,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   private final KvService kv;
   private final ClusterWatch watch;
   volatile boolean silent;
-  volatile boolean handsOver = true;
+  volatile boolean transferSucceeds = true;
 
   FakeOperator(KvService kv) {
     this.kv = kv;
@@ -47,12 +47,12 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
     return new ClusterMonitor(this, System::currentTimeMillis, Duration.ofSeconds(1), false);
   }
 
-  OperatorServices door() {
+  OperatorServices services() {
     return new OperatorServices(this, monitor(), watch, this, "test", null, false);
   }
 
-  /** A door to which nobody gave leave to hurt anything. */
-  OperatorServices harmlessDoor() {
+  /** With fault injection disabled. */
+  OperatorServices servicesWithoutChaos() {
     return new OperatorServices(this, monitor(), watch, null, "test", null, false);
   }
 
@@ -60,7 +60,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
     if (silent) {
-      return CompletableFuture.completedFuture(new NodeAnswer.Silent("does not answer"));
+      return CompletableFuture.completedFuture(new NodeAnswer.Unreachable("does not answer"));
     }
     int node = node(address);
     int group = (node + 2) / 3;
@@ -97,7 +97,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   public CompletableFuture<Optional<TransferLeadershipReply>> transferLeadership(
       String address, TransferLeadershipRequest request, Deadline deadline) {
     return CompletableFuture.completedFuture(
-        handsOver
+        transferSucceeds
             ? Optional.of(
                 TransferLeadershipReply.newBuilder()
                     .addTransfers(

@@ -29,9 +29,9 @@ final class HttpFuzzTest {
   private static final FakeOperator OPERATOR = new FakeOperator(KV);
   private static final PrometheusMeterRegistry METERS =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private static final Gate GATE = TestGates.open(KV, Door.LIMITS, METERS);
+  private static final Gate GATE = TestGates.open(KV, TestApi.LIMITS, METERS);
   private static final Routes ROUTES =
-      BalancerApi.routes(KV, "test", GATE, METERS, Door.feeds(KV), OPERATOR.door());
+      BalancerApi.routes(KV, "test", GATE, METERS, TestApi.feeds(KV), OPERATOR.services());
 
   private static final Pattern STATUS = Pattern.compile("^HTTP/1\\.1 (\\d{3}) ");
   private static final Pattern TERM =
@@ -125,7 +125,7 @@ final class HttpFuzzTest {
       connection.send(Arrays.copyOfRange(input, half, input.length));
       connection.endInput();
       for (int second = 0; second < 30 && connection.isOpen(); second++) {
-        connection.pass(1);
+        connection.permit(1);
       }
       assertThat(connection.isOpen()).isFalse();
       assertThat(GATE.memoryBytes()).isZero();

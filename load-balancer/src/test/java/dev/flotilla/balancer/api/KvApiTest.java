@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The REST API over a real port. */
 final class KvApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final Door DOOR = new Door(KV, Door.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
 
   @BeforeEach
   void forget() {
@@ -35,32 +35,32 @@ final class KvApiTest {
 
   @AfterAll
   static void close() {
-    DOOR.close();
+    API.close();
   }
 
   @Test
   void putSaysWhetherTheKeyIsNew() {
-    HttpResponse<String> created = DOOR.call("PUT", "/v1/kv/k", "one");
+    HttpResponse<String> created = API.call("PUT", "/v1/kv/k", "one");
     assertThat(created.statusCode()).isEqualTo(201);
     assertThat(created.body()).isEmpty();
     String etag = header(created, "ETag");
     assertThat(etag).matches("\"\\d+\"");
     assertThat('"' + header(created, "X-Flotilla-Revision") + '"').isEqualTo(etag);
-    HttpResponse<String> replaced = DOOR.call("PUT", "/v1/kv/k", "two");
+    HttpResponse<String> replaced = API.call("PUT", "/v1/kv/k", "two");
     assertThat(replaced.statusCode()).isEqualTo(200);
     assertThat(header(replaced, "ETag")).isNotEqualTo(etag);
-    assertThat(DOOR.call("GET", "/v1/kv/k", "").body()).isEqualTo("two");
+    assertThat(API.call("GET", "/v1/kv/k", "").body()).isEqualTo("two");
   }
 
   @Test
   void anAddAnswersTheSum() {
-    HttpResponse<String> created = DOOR.call("POST", "/v1/kv/n?add=5&ttl=30s", "");
+    HttpResponse<String> created = API.call("POST", "/v1/kv/n?add=5&ttl=30s", "");
     assertThat(created.statusCode()).isEqualTo(201);
     assertThat(created.body()).isEqualTo("5");
-    HttpResponse<String> added = DOOR.call("POST", "/v1/kv/n?add=-3&min=0", "");
+    HttpResponse<String> added = API.call("POST", "/v1/kv/n?add=-3&min=0", "");
     assertThat(added.statusCode()).isEqualTo(200);
     assertThat(added.body()).isEqualTo("2");
-    HttpResponse<String> read = DOOR.call("GET", "/v1/kv/n", "");
+    HttpResponse<String> read = API.call("GET", "/v1/kv/n", "");
     assertThat(read.body()).isEqualTo("2");
     assertThat(header(read, "ETag")).isEqualTo(header(added, "ETag"));
     assertThat(header(read, "X-Flotilla-Expires-In")).isEqualTo("30000ms");
@@ -68,37 +68,37 @@ final class KvApiTest {
 
   @Test
   void anAddOutsideItsBoundsHasNoEffectAndSaysTheValue() {
-    DOOR.call("PUT", "/v1/kv/n", "2");
-    HttpResponse<String> refused = DOOR.call("POST", "/v1/kv/n?add=-3&min=0", "");
+    API.call("PUT", "/v1/kv/n", "2");
+    HttpResponse<String> refused = API.call("POST", "/v1/kv/n?add=-3&min=0", "");
     assertThat(refused.statusCode()).isEqualTo(412);
     assertThat(refused.body()).contains("OUT_OF_BOUNDS", "not_applied", "the counter is 2");
-    assertThat(DOOR.call("GET", "/v1/kv/n", "").body()).isEqualTo("2");
+    assertThat(API.call("GET", "/v1/kv/n", "").body()).isEqualTo("2");
   }
 
   @Test
   void aTouchGivesAnotherTimeToLiveAndKeepsTheRevision() {
-    HttpResponse<String> put = DOOR.call("PUT", "/v1/kv/session?ttl=5s", "alice");
-    HttpResponse<String> touched = DOOR.call("POST", "/v1/kv/session?touch=30s", "");
+    HttpResponse<String> put = API.call("PUT", "/v1/kv/session?ttl=5s", "alice");
+    HttpResponse<String> touched = API.call("POST", "/v1/kv/session?touch=30s", "");
     assertThat(touched.statusCode()).isEqualTo(204);
     assertThat(header(touched, "ETag")).isEqualTo(header(put, "ETag"));
-    HttpResponse<String> read = DOOR.call("POST", "/v1/kv/session?touch=1m&include=value", "");
+    HttpResponse<String> read = API.call("POST", "/v1/kv/session?touch=1m&include=value", "");
     assertThat(read.statusCode()).isEqualTo(200);
     assertThat(read.body()).isEqualTo("alice");
-    HttpResponse<String> head = DOOR.call("HEAD", "/v1/kv/session", "");
+    HttpResponse<String> head = API.call("HEAD", "/v1/kv/session", "");
     assertThat(header(head, "X-Flotilla-Expires-In")).isEqualTo("60000ms");
     assertThat(
-            DOOR.call("POST", "/v1/kv/session?touch=1m", "", "If-Match", "\"999999\"").statusCode())
+            API.call("POST", "/v1/kv/session?touch=1m", "", "If-Match", "\"999999\"").statusCode())
         .isEqualTo(412);
-    assertThat(DOOR.call("POST", "/v1/kv/none?touch=1m", "").statusCode()).isEqualTo(404);
+    assertThat(API.call("POST", "/v1/kv/none?touch=1m", "").statusCode()).isEqualTo(404);
   }
 
   @Test
   void aDeleteReturnsTheValueToOneCaller() {
-    DOOR.call("PUT", "/v1/kv/job", "todo");
-    HttpResponse<String> taken = DOOR.call("DELETE", "/v1/kv/job?include=value", "");
+    API.call("PUT", "/v1/kv/job", "todo");
+    HttpResponse<String> taken = API.call("DELETE", "/v1/kv/job?include=value", "");
     assertThat(taken.statusCode()).isEqualTo(200);
     assertThat(taken.body()).isEqualTo("todo");
-    assertThat(DOOR.call("DELETE", "/v1/kv/job?include=value", "").statusCode()).isEqualTo(404);
+    assertThat(API.call("DELETE", "/v1/kv/job?include=value", "").statusCode()).isEqualTo(404);
   }
 
   @Test
@@ -106,9 +106,9 @@ final class KvApiTest {
     for (String query :
         List.of(
             "", "?touch=soon", "?touch=1s&ttl=1s", "?touch=1s&add=1", "?touch=1s&include=key")) {
-      assertThat(DOOR.call("POST", "/v1/kv/k" + query, "").statusCode()).as(query).isEqualTo(400);
+      assertThat(API.call("POST", "/v1/kv/k" + query, "").statusCode()).as(query).isEqualTo(400);
     }
-    assertThat(DOOR.call("POST", "/v1/kv/k?add=1", "", "If-Match", "*").statusCode())
+    assertThat(API.call("POST", "/v1/kv/k?add=1", "", "If-Match", "*").statusCode())
         .isEqualTo(400);
     assertThat(KV.seen).isEmpty();
   }
@@ -119,8 +119,8 @@ final class KvApiTest {
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] = (byte) (i * 31);
     }
-    assertThat(DOOR.callBytes("PUT", "/v1/kv/blob", bytes).statusCode()).isEqualTo(201);
-    HttpResponse<byte[]> read = DOOR.callBytes("GET", "/v1/kv/blob", new byte[0]);
+    assertThat(API.callBytes("PUT", "/v1/kv/blob", bytes).statusCode()).isEqualTo(201);
+    HttpResponse<byte[]> read = API.callBytes("GET", "/v1/kv/blob", new byte[0]);
     assertThat(read.statusCode()).isEqualTo(200);
     assertThat(read.body()).isEqualTo(bytes);
     assertThat(read.headers().firstValue("Content-Type")).contains("application/octet-stream");
@@ -148,13 +148,13 @@ final class KvApiTest {
         "trailing/"
       })
   void keysAreAnyBytesWhateverAPathMakesOfThem(String encoded) {
-    assertThat(DOOR.call("PUT", "/v1/kv/" + encoded, encoded).statusCode()).isEqualTo(201);
+    assertThat(API.call("PUT", "/v1/kv/" + encoded, encoded).statusCode()).isEqualTo(201);
     byte[] raw = encoded.getBytes(StandardCharsets.US_ASCII);
     byte[] key = PercentCoding.decode(raw, 0, raw.length, false);
     assertThat(KV.seen.getLast())
         .isInstanceOfSatisfying(KvRequest.Put.class, put -> assertThat(put.key()).isEqualTo(key));
-    assertThat(DOOR.call("GET", "/v1/kv/" + encoded, "").body()).isEqualTo(encoded);
-    assertThat(DOOR.call("DELETE", "/v1/kv/" + encoded, "").statusCode()).isEqualTo(204);
+    assertThat(API.call("GET", "/v1/kv/" + encoded, "").body()).isEqualTo(encoded);
+    assertThat(API.call("DELETE", "/v1/kv/" + encoded, "").statusCode()).isEqualTo(204);
   }
 
   /** As curl sends them. */
@@ -162,7 +162,7 @@ final class KvApiTest {
   void charactersThatAPathMayNotHoldAreTakenAllTheSame() {
     String key = "a|b{c}\"^`\\<>";
     String answer =
-        DOOR.raw("GET /v1/kv/" + key + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+        API.raw("GET /v1/kv/" + key + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
     assertThat(answer).startsWith("HTTP/1.1 404").contains("the key is absent");
     assertThat(KV.seen.getLast())
         .isInstanceOfSatisfying(
@@ -171,8 +171,8 @@ final class KvApiTest {
 
   @Test
   void headTellsEverythingButTheValue() {
-    DOOR.call("PUT", "/v1/kv/k?ttl=30s", "value");
-    HttpResponse<String> head = DOOR.call("HEAD", "/v1/kv/k", "");
+    API.call("PUT", "/v1/kv/k?ttl=30s", "value");
+    HttpResponse<String> head = API.call("HEAD", "/v1/kv/k", "");
     assertThat(head.statusCode()).isEqualTo(200);
     assertThat(head.body()).isEmpty();
     assertThat(header(head, "ETag")).matches("\"\\d+\"");
@@ -180,27 +180,27 @@ final class KvApiTest {
     assertThat(KV.seen.getLast())
         .isInstanceOfSatisfying(
             KvRequest.Get.class, get -> assertThat(get.maxValueBytes()).isZero());
-    assertThat(DOOR.call("HEAD", "/v1/kv/absent", "").statusCode()).isEqualTo(404);
+    assertThat(API.call("HEAD", "/v1/kv/absent", "").statusCode()).isEqualTo(404);
   }
 
   @Test
   void whatIsAbsentIsNotFound() {
     assertProblem(
-        DOOR.call("GET", "/v1/kv/absent", ""),
+        API.call("GET", "/v1/kv/absent", ""),
         404,
         "NOT_FOUND",
         "not_applied",
         false,
         "the key is absent");
     assertProblem(
-        DOOR.call("DELETE", "/v1/kv/absent", ""),
+        API.call("DELETE", "/v1/kv/absent", ""),
         404,
         "NOT_FOUND",
         "not_applied",
         false,
         "the key is absent");
-    DOOR.call("PUT", "/v1/kv/k", "v");
-    HttpResponse<String> deleted = DOOR.call("DELETE", "/v1/kv/k", "");
+    API.call("PUT", "/v1/kv/k", "v");
+    HttpResponse<String> deleted = API.call("DELETE", "/v1/kv/k", "");
     assertThat(deleted.statusCode()).isEqualTo(204);
     assertThat(deleted.body()).isEmpty();
   }
@@ -208,25 +208,25 @@ final class KvApiTest {
   /** A cache would go on saying that a key is absent, too. */
   @Test
   void noCacheKeepsWhatWasRead() {
-    DOOR.call("PUT", "/v1/kv/k", "v");
+    API.call("PUT", "/v1/kv/k", "v");
     for (String path : List.of("/v1/kv/k", "/v1/kv/absent", "/v1/kv", "/readyz", "/nowhere")) {
-      assertThat(header(DOOR.call("GET", path, ""), "Cache-Control"))
+      assertThat(header(API.call("GET", path, ""), "Cache-Control"))
           .as(path)
           .isEqualTo("no-store");
     }
-    String etag = header(DOOR.call("HEAD", "/v1/kv/k", ""), "ETag");
-    HttpResponse<String> unchanged = DOOR.call("GET", "/v1/kv/k", "", "If-None-Match", etag);
+    String etag = header(API.call("HEAD", "/v1/kv/k", ""), "ETag");
+    HttpResponse<String> unchanged = API.call("GET", "/v1/kv/k", "", "If-None-Match", etag);
     assertThat(unchanged.statusCode()).isEqualTo(304);
     assertThat(header(unchanged, "Cache-Control")).isEqualTo("no-store");
-    assertThat(header(DOOR.call("GET", "/", ""), "Cache-Control")).isEqualTo("no-cache");
+    assertThat(header(API.call("GET", "/", ""), "Cache-Control")).isEqualTo("no-cache");
   }
 
   @Test
   void compareAndSetWorksByEtag() {
-    String etag = header(DOOR.call("PUT", "/v1/kv/k", "1"), "ETag");
-    HttpResponse<String> second = DOOR.call("PUT", "/v1/kv/k", "2", "If-Match", etag);
+    String etag = header(API.call("PUT", "/v1/kv/k", "1"), "ETag");
+    HttpResponse<String> second = API.call("PUT", "/v1/kv/k", "2", "If-Match", etag);
     assertThat(second.statusCode()).isEqualTo(200);
-    HttpResponse<String> stale = DOOR.call("PUT", "/v1/kv/k", "3", "If-Match", etag);
+    HttpResponse<String> stale = API.call("PUT", "/v1/kv/k", "3", "If-Match", etag);
     String revision = header(second, "X-Flotilla-Revision");
     assertProblem(
         stale,
@@ -236,29 +236,29 @@ final class KvApiTest {
         false,
         "the key's revision is " + revision);
     assertThat(header(stale, "X-Flotilla-Revision")).isEqualTo(revision);
-    assertThat(DOOR.call("DELETE", "/v1/kv/k", "", "If-Match", etag).statusCode()).isEqualTo(412);
-    assertThat(DOOR.call("DELETE", "/v1/kv/k", "", "If-Match", header(second, "ETag")).statusCode())
+    assertThat(API.call("DELETE", "/v1/kv/k", "", "If-Match", etag).statusCode()).isEqualTo(412);
+    assertThat(API.call("DELETE", "/v1/kv/k", "", "If-Match", header(second, "ETag")).statusCode())
         .isEqualTo(204);
-    assertThat(DOOR.call("PUT", "/v1/kv/k", "4", "If-Match", "*").statusCode()).isEqualTo(412);
-    assertThat(DOOR.call("PUT", "/v1/kv/k", "4", "If-Match", "\"abc\"").statusCode())
+    assertThat(API.call("PUT", "/v1/kv/k", "4", "If-Match", "*").statusCode()).isEqualTo(412);
+    assertThat(API.call("PUT", "/v1/kv/k", "4", "If-Match", "\"abc\"").statusCode())
         .isEqualTo(412);
   }
 
   @Test
   void createOnlyWorksByIfNoneMatch() {
-    assertThat(DOOR.call("PUT", "/v1/kv/k", "1", "If-None-Match", "*").statusCode()).isEqualTo(201);
-    assertThat(DOOR.call("PUT", "/v1/kv/k", "2", "If-None-Match", "*").statusCode()).isEqualTo(412);
-    assertThat(DOOR.call("GET", "/v1/kv/k", "").body()).isEqualTo("1");
+    assertThat(API.call("PUT", "/v1/kv/k", "1", "If-None-Match", "*").statusCode()).isEqualTo(201);
+    assertThat(API.call("PUT", "/v1/kv/k", "2", "If-None-Match", "*").statusCode()).isEqualTo(412);
+    assertThat(API.call("GET", "/v1/kv/k", "").body()).isEqualTo("1");
   }
 
   @Test
   void conditionsThatMakeNoSenseAreRefused() {
-    assertBad(DOOR.call("PUT", "/v1/kv/k", "1", "If-Match", "5"));
-    assertBad(DOOR.call("PUT", "/v1/kv/k", "1", "If-Match", "\"1\", \"2\""));
-    assertBad(DOOR.call("PUT", "/v1/kv/k", "1", "If-None-Match", "\"1\""));
-    assertBad(DOOR.call("PUT", "/v1/kv/k", "1", "If-Match", "*", "If-None-Match", "*"));
-    assertBad(DOOR.call("PUT", "/v1/kv/k", "1", "Content-Range", "bytes 5-5/6"));
-    assertBad(DOOR.call("DELETE", "/v1/kv/k", "", "If-None-Match", "*"));
+    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-Match", "5"));
+    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-Match", "\"1\", \"2\""));
+    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-None-Match", "\"1\""));
+    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-Match", "*", "If-None-Match", "*"));
+    assertBad(API.call("PUT", "/v1/kv/k", "1", "Content-Range", "bytes 5-5/6"));
+    assertBad(API.call("DELETE", "/v1/kv/k", "", "If-None-Match", "*"));
     assertThat(KV.seen).isEmpty();
   }
 
@@ -267,69 +267,69 @@ final class KvApiTest {
     long[] millis = {500, 30_000, 300_000, 7_200_000, 604_800_000};
     String[] texts = {"500ms", "30s", "5m", "2h", "7d"};
     for (int i = 0; i < texts.length; i++) {
-      DOOR.call("PUT", "/v1/kv/k?ttl=" + texts[i], "v");
+      API.call("PUT", "/v1/kv/k?ttl=" + texts[i], "v");
       long expected = millis[i];
       assertThat(KV.seen.getLast())
           .isInstanceOfSatisfying(
               KvRequest.Put.class, put -> assertThat(put.ttlMillis()).isEqualTo(expected));
     }
     for (String wrong : List.of("30", "s", "-1s", "0s", "1.5s", "30S", "99999999999999999s", "")) {
-      assertBad(DOOR.call("PUT", "/v1/kv/k?ttl=" + wrong, "v"));
+      assertBad(API.call("PUT", "/v1/kv/k?ttl=" + wrong, "v"));
     }
   }
 
   @Test
   void weakerReadsAreToBeAskedForByName() {
-    DOOR.call("GET", "/v1/kv/k", "");
+    API.call("GET", "/v1/kv/k", "");
     assertConsistency(Consistency.LINEARIZABLE);
-    DOOR.call("GET", "/v1/kv/k?consistency=linearizable", "");
+    API.call("GET", "/v1/kv/k?consistency=linearizable", "");
     assertConsistency(Consistency.LINEARIZABLE);
-    DOOR.call("GET", "/v1/kv/k?consistency=lease", "");
+    API.call("GET", "/v1/kv/k?consistency=lease", "");
     assertConsistency(Consistency.LEASE);
-    DOOR.call("GET", "/v1/kv/k?consistency=stale", "");
+    API.call("GET", "/v1/kv/k?consistency=stale", "");
     assertConsistency(Consistency.STALE);
-    assertBad(DOOR.call("GET", "/v1/kv/k?consistency=eventual", ""));
+    assertBad(API.call("GET", "/v1/kv/k?consistency=eventual", ""));
   }
 
   @Test
   void parametersThatWouldBeIgnoredAreRefused() {
-    assertBad(DOOR.call("PUT", "/v1/kv/k?tll=30s", "v"));
-    assertBad(DOOR.call("GET", "/v1/kv/k?ttl=30s", ""));
-    assertBad(DOOR.call("PUT", "/v1/kv/k?ttl=30s&ttl=40s", "v"));
-    assertBad(DOOR.call("PUT", "/v1/kv/k", "v", "If-Match", "\"1\"", "If-Match", "\"2\""));
-    assertBad(DOOR.call("PUT", "/v1/kv/k", "v", "X-Timeout", "1s", "X-Timeout", "2s"));
+    assertBad(API.call("PUT", "/v1/kv/k?tll=30s", "v"));
+    assertBad(API.call("GET", "/v1/kv/k?ttl=30s", ""));
+    assertBad(API.call("PUT", "/v1/kv/k?ttl=30s&ttl=40s", "v"));
+    assertBad(API.call("PUT", "/v1/kv/k", "v", "If-Match", "\"1\"", "If-Match", "\"2\""));
+    assertBad(API.call("PUT", "/v1/kv/k", "v", "X-Timeout", "1s", "X-Timeout", "2s"));
   }
 
   @Test
   void sizesAreBounded() {
     assertProblem(
-        DOOR.call("PUT", "/v1/kv/" + "k".repeat(4_097), "v"),
+        API.call("PUT", "/v1/kv/" + "k".repeat(4_097), "v"),
         413,
         "TOO_LARGE",
         "not_applied",
         false,
         "the key has 4097 bytes, more than 4096");
     assertProblem(
-        DOOR.call("PUT", "/v1/kv/k", "v".repeat((1 << 20) + 1)),
+        API.call("PUT", "/v1/kv/k", "v".repeat((1 << 20) + 1)),
         413,
         "TOO_LARGE",
         "not_applied",
         false,
         "the body has more than 1048576 bytes");
     assertProblem(
-        DOOR.call("GET", "/v1/kv/", ""),
+        API.call("GET", "/v1/kv/", ""),
         400,
         "BAD_REQUEST",
         "not_applied",
         false,
         "the key is empty");
-    assertThat(DOOR.call("PUT", "/v1/kv/" + "%61".repeat(4_096), "v").statusCode()).isEqualTo(201);
+    assertThat(API.call("PUT", "/v1/kv/" + "%61".repeat(4_096), "v").statusCode()).isEqualTo(201);
   }
 
   @Test
   void failuresAreProblemDocuments() {
     KV.failWith(FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
-    HttpResponse<String> leaderless = DOOR.call("PUT", "/v1/kv/k", "v");
+    HttpResponse<String> leaderless = API.call("PUT", "/v1/kv/k", "v");
     assertThat(leaderless.body())
         .isEqualTo(
             "{\"type\":\"about:blank\",\"title\":\"Service Unavailable\",\"status\":503,"
@@ -339,48 +339,48 @@ final class KvApiTest {
     assertThat(header(leaderless, "X-Flotilla-Group")).isEqualTo("g2");
     KV.failWith(FailureCode.TIMEOUT, OutcomeCode.UNKNOWN);
     assertProblem(
-        DOOR.call("DELETE", "/v1/kv/k", ""),
+        API.call("DELETE", "/v1/kv/k", ""),
         504,
         "TIMEOUT",
         "unknown",
         true,
         "it was asked to fail");
     KV.failWith(FailureCode.OVERLOADED, OutcomeCode.NOT_APPLIED);
-    assertThat(DOOR.call("GET", "/v1/kv/k", "").statusCode()).isEqualTo(429);
-    assertThat(DOOR.call("HEAD", "/v1/kv/k", "").statusCode()).isEqualTo(429);
+    assertThat(API.call("GET", "/v1/kv/k", "").statusCode()).isEqualTo(429);
+    assertThat(API.call("HEAD", "/v1/kv/k", "").statusCode()).isEqualTo(429);
   }
 
   @Test
   void whatIsNotServedIsAProblemToo() {
     assertProblem(
-        DOOR.call("GET", "/nowhere", ""),
+        API.call("GET", "/nowhere", ""),
         404,
         "NO_SUCH_PATH",
         "not_applied",
         false,
         "nothing is served here");
-    HttpResponse<String> wrong = DOOR.call("PATCH", "/v1/kv/k", "v");
+    HttpResponse<String> wrong = API.call("PATCH", "/v1/kv/k", "v");
     assertProblem(
         wrong, 405, "METHOD_NOT_ALLOWED", "not_applied", false, "this path does not take PATCH");
     assertThat(header(wrong, "Allow")).contains("PUT").contains("DELETE");
-    assertThat(DOOR.call("GET", "/request", "").statusCode()).isEqualTo(405);
+    assertThat(API.call("GET", "/request", "").statusCode()).isEqualTo(405);
     for (String path : List.of("/", "/request", "/v1/kv/k", "/livez")) {
-      HttpResponse<String> options = DOOR.call("OPTIONS", path, "");
+      HttpResponse<String> options = API.call("OPTIONS", path, "");
       assertThat(options.statusCode()).as(path).isEqualTo(204);
       assertThat(header(options, "Allow")).as(path).isNotEmpty();
     }
-    assertThat(DOOR.call("TRACE", "/v1/kv/k", "").statusCode()).isEqualTo(405);
-    assertThat(DOOR.call("GET", "/error", "").statusCode()).isEqualTo(404);
+    assertThat(API.call("TRACE", "/v1/kv/k", "").statusCode()).isEqualTo(405);
+    assertThat(API.call("GET", "/error", "").statusCode()).isEqualTo(404);
   }
 
   @Test
   void whatIsNoHttpIsAProblemWithoutAPage() {
-    String answer = DOOR.raw("GET /v1/kv/ab HTTP\r\nHost: x\r\n\r\n");
+    String answer = API.raw("GET /v1/kv/ab HTTP\r\nHost: x\r\n\r\n");
     assertThat(answer).startsWith("HTTP/1.1 400").contains("application/problem+json");
     assertThat(answer).contains("\"code\":\"BAD_REQUEST\"").doesNotContain("<html");
-    String escape = DOOR.raw("GET /../../x HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+    String escape = API.raw("GET /../../x HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
     assertThat(escape).startsWith("HTTP/1.1 4").contains("application/problem+json");
-    String large = DOOR.raw("GET / HTTP/1.1\r\nHost: x\r\nX-A: " + "a".repeat(40_000) + "\r\n\r\n");
+    String large = API.raw("GET / HTTP/1.1\r\nHost: x\r\nX-A: " + "a".repeat(40_000) + "\r\n\r\n");
     assertThat(large).startsWith("HTTP/1.1 4").doesNotContain("<html");
   }
 
@@ -388,7 +388,7 @@ final class KvApiTest {
   void aConnectionServesAnyNumberOfRequests() {
     String request = "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n";
     String last = "GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
-    String answers = DOOR.raw(request.repeat(100) + last);
+    String answers = API.raw(request.repeat(100) + last);
     assertThat(answers.split("HTTP/1.1 200", -1)).hasSize(102);
   }
 
@@ -397,14 +397,14 @@ final class KvApiTest {
     Set<String> put = new TreeSet<>();
     for (int i = 0; i < 50; i++) {
       put.add("user/" + i);
-      DOOR.call("PUT", "/v1/kv/user/" + i, "v" + i);
-      DOOR.call("PUT", "/v1/kv/other/" + i, "v");
+      API.call("PUT", "/v1/kv/user/" + i, "v" + i);
+      API.call("PUT", "/v1/kv/other/" + i, "v");
     }
     List<String> listed = new ArrayList<>();
     String cursor = "";
     int pages = 0;
     do {
-      String body = DOOR.call("GET", "/v1/kv?prefix=user%2F&limit=7" + cursor, "").body();
+      String body = API.call("GET", "/v1/kv?prefix=user%2F&limit=7" + cursor, "").body();
       Matcher keys = Pattern.compile("\"key\":\"([^\"]*)\"").matcher(body);
       while (keys.find()) {
         listed.add(keys.group(1));
@@ -420,15 +420,15 @@ final class KvApiTest {
   void theLongestKeysAreListedInPages() {
     GateLimits limits = new GateLimits(64 << 10, 1 << 20, 8, 64 << 20, Duration.ofSeconds(5));
     String prefix = "%00".repeat((64 << 10) - 1);
-    try (Door door = new Door(KV, limits)) {
-      door.call("PUT", "/v1/kv/" + prefix + "a", "");
-      door.call("PUT", "/v1/kv/" + prefix + "b", "");
+    try (TestApi api = new TestApi(KV, limits)) {
+      api.call("PUT", "/v1/kv/" + prefix + "a", "");
+      api.call("PUT", "/v1/kv/" + prefix + "b", "");
       String range =
           "/v1/kv?limit=1&prefix=" + prefix + "&start=" + prefix + "a&end=" + prefix + "c";
-      String page = door.call("GET", range, "").body();
+      String page = api.call("GET", range, "").body();
       Matcher cursor = Pattern.compile("\"cursor\":\"([^\"]*)\"").matcher(page);
       assertThat(cursor.find()).isTrue();
-      assertThat(door.call("GET", range + "&cursor=" + cursor.group(1), "").body())
+      assertThat(api.call("GET", range + "&cursor=" + cursor.group(1), "").body())
           .contains("b\",")
           .endsWith("\"cursor\":null}");
     }
@@ -436,42 +436,42 @@ final class KvApiTest {
 
   @Test
   void aListingIsExact() {
-    assertThat(DOOR.call("GET", "/v1/kv", "").body()).isEqualTo("{\"keys\":[],\"cursor\":null}");
-    String revision = header(DOOR.call("PUT", "/v1/kv/a%22b", "xyz"), "X-Flotilla-Revision");
-    assertThat(DOOR.call("GET", "/v1/kv", "").body())
+    assertThat(API.call("GET", "/v1/kv", "").body()).isEqualTo("{\"keys\":[],\"cursor\":null}");
+    String revision = header(API.call("PUT", "/v1/kv/a%22b", "xyz"), "X-Flotilla-Revision");
+    assertThat(API.call("GET", "/v1/kv", "").body())
         .isEqualTo(
             "{\"keys\":[{\"key\":\"a\\\"b\",\"revision\":"
                 + revision
                 + ",\"size\":3}],\"cursor\":null}");
-    DOOR.call("DELETE", "/v1/kv/a%22b", "");
-    DOOR.call("PUT", "/v1/kv/%FF", "");
-    assertThat(DOOR.call("GET", "/v1/kv", "").body()).contains("{\"key_base64\":\"/w==\",");
+    API.call("DELETE", "/v1/kv/a%22b", "");
+    API.call("PUT", "/v1/kv/%FF", "");
+    assertThat(API.call("GET", "/v1/kv", "").body()).contains("{\"key_base64\":\"/w==\",");
   }
 
   @Test
   void aListingTakesARangeAndShowsValues() {
     for (String key : List.of("a", "b/1", "b/2", "b/3", "c")) {
-      DOOR.call("PUT", "/v1/kv/" + key, "<" + key + ">");
+      API.call("PUT", "/v1/kv/" + key, "<" + key + ">");
     }
-    assertThat(DOOR.call("GET", "/v1/kv?start=b/2&end=c&values=true", "").body())
+    assertThat(API.call("GET", "/v1/kv?start=b/2&end=c&values=true", "").body())
         .contains("\"value\":\"<b/2>\"", "\"value\":\"<b/3>\"")
         .doesNotContain("b/1", "<c>");
-    assertThat(DOOR.call("GET", "/v1/kv?prefix=b/&start=b/3", "").body())
+    assertThat(API.call("GET", "/v1/kv?prefix=b/&start=b/3", "").body())
         .contains("b/3")
         .doesNotContain("b/2", "value", "\"c\"");
-    assertThat(DOOR.call("GET", "/v1/kv?start=c&end=b", "").body())
+    assertThat(API.call("GET", "/v1/kv?start=c&end=b", "").body())
         .isEqualTo("{\"keys\":[],\"cursor\":null}");
   }
 
   @Test
   void listingRefusesNonsense() {
-    assertBad(DOOR.call("GET", "/v1/kv?values=1", ""));
-    assertBad(DOOR.call("GET", "/v1/kv?limit=0", ""));
-    assertBad(DOOR.call("GET", "/v1/kv?limit=1001", ""));
-    assertBad(DOOR.call("GET", "/v1/kv?limit=many", ""));
-    assertBad(DOOR.call("GET", "/v1/kv?cursor=made-up", ""));
-    assertBad(DOOR.call("GET", "/v1/kv?cursor=AQAAAAkAAAA", ""));
-    assertBad(DOOR.call("GET", "/v1/kv?sort=asc", ""));
+    assertBad(API.call("GET", "/v1/kv?values=1", ""));
+    assertBad(API.call("GET", "/v1/kv?limit=0", ""));
+    assertBad(API.call("GET", "/v1/kv?limit=1001", ""));
+    assertBad(API.call("GET", "/v1/kv?limit=many", ""));
+    assertBad(API.call("GET", "/v1/kv?cursor=made-up", ""));
+    assertBad(API.call("GET", "/v1/kv?cursor=AQAAAAkAAAA", ""));
+    assertBad(API.call("GET", "/v1/kv?sort=asc", ""));
   }
 
   private static void assertConsistency(Consistency wanted) {

@@ -32,14 +32,14 @@ import org.yaml.snakeyaml.Yaml;
  */
 final class OpenApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final Door DOOR = new Door(KV, Door.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
   private static final Set<String> METHODS = Set.of("get", "put", "post", "delete", "head");
 
   private final Set<String> happened = new TreeSet<>();
 
   @AfterAll
   static void close() {
-    DOOR.close();
+    API.close();
   }
 
   @Test
@@ -52,13 +52,13 @@ final class OpenApiTest {
   }
 
   private static Set<String> served() {
-    OperatorServices operator = DOOR.operator.door();
+    OperatorServices operator = API.operator.services();
     return BalancerApi.routes(
             KV,
             "test",
-            TestGates.open(KV, Door.LIMITS, new SimpleMeterRegistry()),
+            TestGates.open(KV, TestApi.LIMITS, new SimpleMeterRegistry()),
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
-            Door.feeds(KV),
+            TestApi.feeds(KV),
             operator)
         .all()
         .stream()
@@ -69,7 +69,7 @@ final class OpenApiTest {
   /** They do not know merge keys, and name the methods of a client by the operation ids. */
   @Test
   void generatorsOfClientsTakeTheDescription() {
-    String text = DOOR.call("GET", "/openapi.yaml", "").body();
+    String text = API.call("GET", "/openapi.yaml", "").body();
     assertThat(text).doesNotContain("<<:");
     List<String> ids = text.lines().filter(line -> line.contains(" operationId: ")).toList();
     assertThat(ids).doesNotHaveDuplicates().hasSameSizeAs(served());
@@ -136,7 +136,7 @@ final class OpenApiTest {
     failing(() -> list(""));
     // Its stream has no end of its own; FlotillaClientTest reads one.
     happened.add("get /v1/kv:watch 200");
-    note("get /v1/kv:watch", DOOR.call("GET", "/v1/kv:watch?key=a&prefix=b", ""));
+    note("get /v1/kv:watch", API.call("GET", "/v1/kv:watch?key=a&prefix=b", ""));
   }
 
   private void batches() {
@@ -156,14 +156,14 @@ final class OpenApiTest {
     access();
     dashboard();
     KV.reset();
-    note("get /v1/layout", DOOR.call("GET", "/v1/layout", ""));
-    note("get /livez", DOOR.call("GET", "/livez", ""));
-    note("get /readyz", DOOR.call("GET", "/readyz", ""));
+    note("get /v1/layout", API.call("GET", "/v1/layout", ""));
+    note("get /livez", API.call("GET", "/livez", ""));
+    note("get /readyz", API.call("GET", "/readyz", ""));
     KV.loseLeader(2);
-    note("get /readyz", DOOR.call("GET", "/readyz", ""));
-    note("get /api/status", DOOR.call("GET", "/api/status", ""));
-    note("get /metrics", DOOR.call("GET", "/metrics", ""));
-    note("get /openapi.yaml", DOOR.call("GET", "/openapi.yaml", ""));
+    note("get /readyz", API.call("GET", "/readyz", ""));
+    note("get /api/status", API.call("GET", "/api/status", ""));
+    note("get /metrics", API.call("GET", "/metrics", ""));
+    note("get /openapi.yaml", API.call("GET", "/openapi.yaml", ""));
   }
 
   private void health() {
@@ -176,12 +176,12 @@ final class OpenApiTest {
   private void overloaded(String path) {
     FakeKv slow = new FakeKv(1);
     GateLimits one = new GateLimits(64, 64, 1, 16 << 20, Duration.ofSeconds(5));
-    try (Door door = new Door(slow, one)) {
+    try (TestApi api = new TestApi(slow, one)) {
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<?> first =
-          CompletableFuture.runAsync(() -> door.call("GET", "/v1/kv/k", ""));
+          CompletableFuture.runAsync(() -> api.call("GET", "/v1/kv/k", ""));
       Awaitility.await().until(() -> slow.seen.size() == 1);
-      note("post " + path, door.call("POST", path, "{}", "Content-Type", WebResponse.JSON));
+      note("post " + path, api.call("POST", path, "{}", "Content-Type", WebResponse.JSON));
       held.complete(new KvAnswer.Absent(1, 7));
       first.join();
     }
@@ -204,25 +204,25 @@ final class OpenApiTest {
       note(operation, post(path, good));
       note(operation, post(path, "{}"));
       note(operation, post(path, " ".repeat(5_000)));
-      note(operation, DOOR.call("POST", path, good, "Content-Type", "text/plain"));
+      note(operation, API.call("POST", path, good, "Content-Type", "text/plain"));
       note(
           operation,
-          DOOR.call(
+          API.call(
               "POST", path, good, "Content-Type", WebResponse.JSON, "Origin", "http://evil.test"));
     }
     note("post /api/step-down", post("/api/step-down", "{\"group\":\"g9\"}"));
     KV.loseLeader(2);
     note("post /api/step-down", post("/api/step-down", "{\"group\":\"g2\"}"));
-    DOOR.operator.handsOver = false;
+    API.operator.transferSucceeds = false;
     note("post /api/step-down", post("/api/step-down", "{\"group\":\"g1\"}"));
     note("post /api/chaos", post("/api/chaos", "{\"action\":\"kill\",\"node\":\"n99\"}"));
-    try (Door harmless = Door.harmless(new FakeKv(1))) {
-      note("post /api/chaos", harmless.call("POST", "/api/chaos", "{}"));
+    try (TestApi withoutChaos = TestApi.withoutChaos(new FakeKv(1))) {
+      note("post /api/chaos", withoutChaos.call("POST", "/api/chaos", "{}"));
     }
   }
 
   private void access() {
-    try (Door guarded = Door.guarded(new FakeKv(1), new TestAccess())) {
+    try (TestApi guarded = TestApi.guarded(new FakeKv(1), new TestAccess())) {
       String[] admin = {"Content-Type", WebResponse.JSON, "Authorization", "Bearer admin"};
       note("get /api/access", guarded.call("GET", "/api/access", "", admin));
       String add = "{\"action\":\"add-user\",\"user\":\"new\"}";
@@ -238,10 +238,10 @@ final class OpenApiTest {
   }
 
   private void dashboard() {
-    note("get /api/ring", DOOR.call("GET", "/api/ring", ""));
-    note("get /api/locate", DOOR.call("GET", "/api/locate?key=k", ""));
-    note("get /api/locate", DOOR.call("GET", "/api/locate", ""));
-    note("get /api/locate", DOOR.call("GET", "/api/locate?key=" + "k".repeat(5_000), ""));
+    note("get /api/ring", API.call("GET", "/api/ring", ""));
+    note("get /api/locate", API.call("GET", "/api/locate?key=k", ""));
+    note("get /api/locate", API.call("GET", "/api/locate", ""));
+    note("get /api/locate", API.call("GET", "/api/locate?key=" + "k".repeat(5_000), ""));
     for (String path : new String[] {"/", "/ui/style.css", "/ui/vendor/LICENSE"}) {
       String operation =
           switch (path) {
@@ -249,23 +249,23 @@ final class OpenApiTest {
             case "/ui/style.css" -> "get /ui/{asset}";
             default -> "get /ui/vendor/{asset}";
           };
-      HttpResponse<String> page = DOOR.call("GET", path, "");
+      HttpResponse<String> page = API.call("GET", path, "");
       note(operation, page);
       note(
           operation,
-          DOOR.call(
+          API.call(
               "GET", path, "", "If-None-Match", page.headers().firstValue("ETag").orElseThrow()));
     }
-    note("get /ui/{asset}", DOOR.call("GET", "/ui/none", ""));
-    note("get /ui/vendor/{asset}", DOOR.call("GET", "/ui/vendor/none", ""));
+    note("get /ui/{asset}", API.call("GET", "/ui/none", ""));
+    note("get /ui/vendor/{asset}", API.call("GET", "/ui/vendor/none", ""));
     // Its stream has no end of its own; that it begins is what OperatorApiTest reads.
     happened.add("get /api/events 200");
-    DOOR.operator.close();
-    note("get /api/events", DOOR.call("GET", "/api/events", ""));
+    API.operator.close();
+    note("get /api/events", API.call("GET", "/api/events", ""));
   }
 
   private static HttpResponse<String> post(String path, String body) {
-    return DOOR.call("POST", path, body, "Content-Type", WebResponse.JSON);
+    return API.call("POST", path, body, "Content-Type", WebResponse.JSON);
   }
 
   /** The failures that any operation on a group may meet. */
@@ -283,21 +283,21 @@ final class OpenApiTest {
   }
 
   private void form(String body) {
-    note("post /request", DOOR.formBody(body));
+    note("post /request", API.formBody(body));
   }
 
   private void kv(String method, String path, String... headers) {
     note(
         method.toLowerCase(java.util.Locale.ROOT) + " /v1/kv/{key}",
-        DOOR.call(method, path, "", headers));
+        API.call(method, path, "", headers));
   }
 
   private void list(String query) {
-    note("get /v1/kv", DOOR.call("GET", "/v1/kv" + query, ""));
+    note("get /v1/kv", API.call("GET", "/v1/kv" + query, ""));
   }
 
   private void batch(String body, String type) {
-    note("post /v1/kv:batch", DOOR.call("POST", "/v1/kv:batch", body, "Content-Type", type));
+    note("post /v1/kv:batch", API.call("POST", "/v1/kv:batch", body, "Content-Type", type));
   }
 
   private void note(String operation, HttpResponse<String> response) {
@@ -307,7 +307,7 @@ final class OpenApiTest {
   /** {@code method path status} of everything in the document, as it is served. */
   @SuppressWarnings("unchecked")
   private static Set<String> statuses() {
-    Map<String, Object> document = new Yaml().load(DOOR.call("GET", "/openapi.yaml", "").body());
+    Map<String, Object> document = new Yaml().load(API.call("GET", "/openapi.yaml", "").body());
     Set<String> statuses = new TreeSet<>();
     Map<String, Map<String, Object>> paths =
         (Map<String, Map<String, Object>>) document.get("paths");

@@ -23,27 +23,27 @@ import org.junit.jupiter.api.Test;
 /** What people see and press: the dashboard's files and its API. */
 final class OperatorApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final Door DOOR = new Door(KV, Door.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
   private static final String[] JSON = {"Content-Type", WebResponse.JSON};
 
   @BeforeEach
   void forget() {
     KV.reset();
-    DOOR.operator.handsOver = true;
+    API.operator.transferSucceeds = true;
   }
 
   @AfterAll
   static void close() {
-    DOOR.close();
+    API.close();
   }
 
   private static HttpResponse<String> post(String path, String body, String... headers) {
-    return DOOR.call("POST", path, body, headers.length == 0 ? JSON : headers);
+    return API.call("POST", path, body, headers.length == 0 ? JSON : headers);
   }
 
   @Test
   void theRingIsToldInRunsThatCoverEverySlot() {
-    String ring = DOOR.call("GET", "/api/ring", "").body();
+    String ring = API.call("GET", "/api/ring", "").body();
     assertThat(ring)
         .startsWith("{\"epoch\":3,\"slots\":16384,\"groups\":[{\"id\":1,\"name\":\"g1\"},")
         .endsWith("]]}");
@@ -60,12 +60,12 @@ final class OperatorApiTest {
 
   @Test
   void aKeyIsLocated() {
-    String body = DOOR.call("GET", "/api/locate?key=a%20b", "").body();
+    String body = API.call("GET", "/api/locate?key=a%20b", "").body();
     int group = KV.slots().groupOf(Slots.of("a b".getBytes(StandardCharsets.UTF_8)));
     assertThat(body)
         .startsWith("{\"key\":\"a b\",\"slot\":")
         .contains("\"group\":\"g" + group + "\"");
-    assertThat(DOOR.call("GET", "/api/locate", "").statusCode()).isEqualTo(400);
+    assertThat(API.call("GET", "/api/locate", "").statusCode()).isEqualTo(400);
   }
 
   @Test
@@ -81,8 +81,8 @@ final class OperatorApiTest {
     assertThat(sick.body()).contains("\"message\":\"it was asked to fail\"").endsWith("false}");
   }
 
-  private static HttpResponse<String> append(Door door, String data) {
-    return door.call("POST", "/api/write", "{\"data\":\"" + data + "\"}", JSON);
+  private static HttpResponse<String> append(TestApi api, String data) {
+    return api.call("POST", "/api/write", "{\"data\":\"" + data + "\"}", JSON);
   }
 
   private static String record(long id) {
@@ -92,8 +92,8 @@ final class OperatorApiTest {
   @Test
   void recordsAreNumberedWithoutGapsOverAllBalancers() {
     FakeKv kv = new FakeKv(3);
-    try (Door here = new Door(kv, Door.LIMITS);
-        Door there = new Door(kv, Door.LIMITS)) {
+    try (TestApi here = new TestApi(kv, TestApi.LIMITS);
+        TestApi there = new TestApi(kv, TestApi.LIMITS)) {
       assertThat(append(here, "a").body())
           .startsWith("{\"success\":true,\"entryId\":1,\"leader\":\"n");
       assertThat(append(there, "b").body()).contains("\"entryId\":2,");
@@ -107,17 +107,17 @@ final class OperatorApiTest {
   @Test
   void theNumberOfADeletedRecordIsNotUsedAgain() {
     FakeKv kv = new FakeKv(3);
-    try (Door door = new Door(kv, Door.LIMITS)) {
+    try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
       for (int id = 1; id <= 5; id++) {
-        append(door, "a");
+        append(api, "a");
       }
       for (int id : new int[] {1, 2, 5}) {
-        assertThat(door.call("DELETE", record(id), "").statusCode()).isEqualTo(204);
+        assertThat(api.call("DELETE", record(id), "").statusCode()).isEqualTo(204);
       }
-      assertThat(append(door, "b").body()).contains("\"entryId\":6,");
-      door.call("DELETE", record(6), "");
+      assertThat(append(api, "b").body()).contains("\"entryId\":6,");
+      api.call("DELETE", record(6), "");
     }
-    try (Door restarted = new Door(kv, Door.LIMITS)) {
+    try (TestApi restarted = new TestApi(kv, TestApi.LIMITS)) {
       assertThat(append(restarted, "c").body()).contains("\"entryId\":7,");
     }
   }
@@ -125,36 +125,36 @@ final class OperatorApiTest {
   @Test
   void aRefusedRecordLeavesNoGap() {
     FakeKv kv = new FakeKv(3);
-    try (Door door = new Door(kv, Door.LIMITS)) {
-      append(door, "a");
+    try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
+      append(api, "a");
       kv.failWith(KvRequest.Put.class, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
-      assertThat(append(door, "b").statusCode()).isEqualTo(503);
+      assertThat(append(api, "b").statusCode()).isEqualTo(503);
       kv.answerAgain();
-      assertThat(append(door, "c").body()).contains("\"entryId\":2,");
+      assertThat(append(api, "c").body()).contains("\"entryId\":2,");
     }
   }
 
   @Test
   void aRecordWithoutAnAnswerKeepsItsNumber() {
     FakeKv kv = new FakeKv(3);
-    try (Door door = new Door(kv, Door.LIMITS)) {
-      append(door, "a");
+    try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
+      append(api, "a");
       kv.failWith(KvRequest.Put.class, FailureCode.TIMEOUT, OutcomeCode.UNKNOWN);
-      HttpResponse<String> lost = append(door, "b");
+      HttpResponse<String> lost = append(api, "b");
       assertThat(lost.statusCode()).isEqualTo(504);
       assertThat(lost.body()).contains("\"outcome\":\"unknown\"");
       kv.answerAgain();
-      assertThat(append(door, "c").body()).contains("\"entryId\":3,");
+      assertThat(append(api, "c").body()).contains("\"entryId\":3,");
     }
   }
 
   @Test
   void aKeyThatOthersPutInTheWayIsLeftAsItIs() {
     FakeKv kv = new FakeKv(3);
-    try (Door door = new Door(kv, Door.LIMITS)) {
-      door.call("PUT", record(1), "theirs");
-      assertThat(append(door, "mine").body()).contains("\"entryId\":2,");
-      assertThat(door.call("GET", record(1), "").body()).isEqualTo("theirs");
+    try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
+      api.call("PUT", record(1), "theirs");
+      assertThat(append(api, "mine").body()).contains("\"entryId\":2,");
+      assertThat(api.call("GET", record(1), "").body()).isEqualTo("theirs");
     }
   }
 
@@ -179,12 +179,12 @@ final class OperatorApiTest {
   }
 
   @Test
-  void aLeaderIsAskedToHandOver() {
+  void aLeaderIsAskedToTransferLeadership() {
     assertThat(post("/api/step-down", "{\"group\":\"g1\"}").body())
         .isEqualTo(
             "{\"group\":\"g1\",\"done\":true,\"leader\":\"n3\","
                 + "\"message\":\"n2 transferred g1 to n3\"}");
-    DOOR.operator.handsOver = false;
+    API.operator.transferSucceeds = false;
     assertThat(post("/api/step-down", "{\"group\":\"g1\"}").statusCode()).isEqualTo(503);
     assertThat(post("/api/step-down", "{\"group\":\"g9\"}").statusCode()).isEqualTo(404);
     KV.loseLeader(2);
@@ -223,22 +223,22 @@ final class OperatorApiTest {
                     "Content-Type",
                     WebResponse.JSON,
                     "Origin",
-                    "http://127.0.0.1:" + DOOR.server.port())
+                    "http://127.0.0.1:" + API.server.port())
                 .statusCode())
         .isEqualTo(200);
   }
 
   @Test
-  void nodesAreHurtOnlyWithLeaveTo() {
+  void faultsAreInjectedOnlyWhenEnabled() {
     assertThat(post("/api/chaos", "{\"action\":\"kill\",\"node\":\"n1\"}").body())
         .contains("\"message\":\"n1 was told to kill\"");
     assertThat(post("/api/chaos", "{\"action\":\"kill\",\"node\":\"n99\"}").statusCode())
         .isEqualTo(409);
     assertThat(post("/api/chaos", "{\"action\":\"burn\",\"node\":\"n1\"}").statusCode())
         .isEqualTo(400);
-    try (Door harmless = Door.harmless(new FakeKv(1))) {
+    try (TestApi withoutChaos = TestApi.withoutChaos(new FakeKv(1))) {
       assertThat(
-              harmless
+              withoutChaos
                   .call("POST", "/api/chaos", "{\"action\":\"kill\",\"node\":\"n1\"}", JSON)
                   .statusCode())
           .isEqualTo(404);
@@ -247,7 +247,7 @@ final class OperatorApiTest {
 
   @Test
   void theStreamTellsThePictureAndTheFeed() throws IOException {
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), DOOR.server.port())) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), API.server.port())) {
       socket.setSoTimeout(10_000);
       socket
           .getOutputStream()
@@ -272,15 +272,15 @@ final class OperatorApiTest {
 
   @Test
   void thePageAndItsPartsAreServedAndNothingElseIs() {
-    HttpResponse<String> page = DOOR.call("GET", "/", "");
+    HttpResponse<String> page = API.call("GET", "/", "");
     assertThat(page.statusCode()).isEqualTo(200);
     assertThat(page.headers().firstValue("Content-Type")).contains("text/html;charset=utf-8");
     assertThat(page.headers().firstValue("Content-Security-Policy").orElse(""))
         .startsWith("default-src 'self'");
     String etag = page.headers().firstValue("ETag").orElseThrow();
-    assertThat(DOOR.call("GET", "/", "", "If-None-Match", etag).statusCode()).isEqualTo(304);
-    assertThat(DOOR.call("GET", "/ui/style.css", "").statusCode()).isEqualTo(200);
-    assertThat(DOOR.call("GET", "/ui/../http/openapi.yaml", "").statusCode()).isNotEqualTo(200);
-    assertThat(DOOR.call("GET", "/ui/none.js", "").statusCode()).isEqualTo(404);
+    assertThat(API.call("GET", "/", "", "If-None-Match", etag).statusCode()).isEqualTo(304);
+    assertThat(API.call("GET", "/ui/style.css", "").statusCode()).isEqualTo(200);
+    assertThat(API.call("GET", "/ui/../http/openapi.yaml", "").statusCode()).isNotEqualTo(200);
+    assertThat(API.call("GET", "/ui/none.js", "").statusCode()).isEqualTo(404);
   }
 }

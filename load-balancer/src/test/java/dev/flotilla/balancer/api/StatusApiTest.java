@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class StatusApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final Door DOOR = new Door(KV, Door.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
 
   @BeforeEach
   void forget() {
@@ -21,24 +21,24 @@ final class StatusApiTest {
 
   @AfterAll
   static void close() {
-    DOOR.close();
+    API.close();
   }
 
   @Test
   void aliveIsAlive() {
-    HttpResponse<String> live = DOOR.call("GET", "/livez", "");
+    HttpResponse<String> live = API.call("GET", "/livez", "");
     assertThat(live.statusCode()).isEqualTo(200);
     assertThat(live.body()).isEqualTo("{\"live\":true}");
   }
 
   @Test
   void readyMeansThatEveryGroupHasALeaderThatAnswers() {
-    HttpResponse<String> ready = DOOR.call("GET", "/readyz", "");
+    HttpResponse<String> ready = API.call("GET", "/readyz", "");
     assertThat(ready.statusCode()).isEqualTo(200);
     assertThat(ready.body()).startsWith("{\"ready\":true,").endsWith("\"lacking\":[]}");
     KV.loseLeader(1);
     KV.loseLeader(3);
-    HttpResponse<String> unready = DOOR.call("GET", "/readyz", "");
+    HttpResponse<String> unready = API.call("GET", "/readyz", "");
     assertThat(unready.statusCode()).isEqualTo(503);
     assertThat(unready.body())
         .isEqualTo(
@@ -50,7 +50,7 @@ final class StatusApiTest {
   @Test
   void statusNamesGroupsLeadersAndMembers() {
     KV.loseLeader(2);
-    String status = DOOR.call("GET", "/api/status", "").body();
+    String status = API.call("GET", "/api/status", "").body();
     assertThat(status)
         .startsWith("{\"clusterId\":\"test\",\"ringEpoch\":3,\"slots\":16384,\"groups\":[")
         .contains("{\"id\":1,\"name\":\"g1\",\"leader\":\"127.0.0.1:7002\",\"leaderNode\":\"n2\",")
@@ -63,7 +63,7 @@ final class StatusApiTest {
 
   @Test
   void aClusterOfOneGroupIsAlsoShownWithoutGroups() {
-    try (Door single = new Door(new FakeKv(1), Door.LIMITS)) {
+    try (TestApi single = new TestApi(new FakeKv(1), TestApi.LIMITS)) {
       assertThat(single.call("GET", "/api/status", "").body())
           .contains(
               "],\"findings\":[],\"leader\":\"n2\",\"clusterSize\":3,\"nodes\":[{\"id\":1,\"node\":\"n1\",");
@@ -73,30 +73,30 @@ final class StatusApiTest {
   @Test
   void aGroupWithoutSlotsIsShownWithItsKind() {
     FakeKv kv = new FakeKv(1).withEtcd();
-    try (Door door = new Door(kv, Door.LIMITS)) {
-      assertThat(door.call("GET", "/api/status", "").body())
+    try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
+      assertThat(api.call("GET", "/api/status", "").body())
           .contains("\"slots\":16384,\"kind\":\"kv\"")
           .contains("{\"id\":9,\"name\":\"etcd\",")
           .contains("\"slots\":0,\"kind\":\"mvcc\"")
           .contains("],\"leader\":\"n2\",\"clusterSize\":3,");
-      assertThat(door.call("GET", "/api/ring", "").body())
+      assertThat(api.call("GET", "/api/ring", "").body())
           .contains("\"groups\":[{\"id\":1,\"name\":\"g1\"}]");
-      assertThat(door.call("GET", "/readyz", "").body())
+      assertThat(api.call("GET", "/readyz", "").body())
           .contains("{\"group\":\"etcd\",\"ready\":true}");
       kv.failWith(KvRequest.Probe.class, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
-      assertThat(door.call("GET", "/readyz", "").body()).endsWith("\"lacking\":[\"etcd\"]}");
+      assertThat(api.call("GET", "/readyz", "").body()).endsWith("\"lacking\":[\"etcd\"]}");
     }
   }
 
   @Test
-  void whatIsRefusedAtTheDoorIsCounted() {
-    try (Door door = new Door(new FakeKv(1), Door.LIMITS)) {
-      door.raw("\u0000\u0001 nonsense\r\n\r\n");
-      door.raw("GET /livez HTTP/1.1\r\nHost: x\r\nX: " + "x".repeat(100_000) + "\r\n\r\n");
-      door.formBody("key=a&request=NONSENSE%7Ca");
-      door.call("PUT", "/v1/kv/a", "x".repeat((1 << 20) + 1));
-      door.call("GET", "/v1/kv/absent", "");
-      assertThat(door.call("GET", "/metrics", "").body())
+  void whatIsRefusedOnArrivalIsCounted() {
+    try (TestApi api = new TestApi(new FakeKv(1), TestApi.LIMITS)) {
+      api.raw("\u0000\u0001 nonsense\r\n\r\n");
+      api.raw("GET /livez HTTP/1.1\r\nHost: x\r\nX: " + "x".repeat(100_000) + "\r\n\r\n");
+      api.formBody("key=a&request=NONSENSE%7Ca");
+      api.call("PUT", "/v1/kv/a", "x".repeat((1 << 20) + 1));
+      api.call("GET", "/v1/kv/absent", "");
+      assertThat(api.call("GET", "/metrics", "").body())
           .contains("flotilla_balancer_refused_total{status=\"400\"} 2.0")
           .contains("flotilla_balancer_refused_total{status=\"431\"} 1.0")
           .contains("flotilla_balancer_refused_total{status=\"413\"} 1.0")
@@ -106,7 +106,7 @@ final class StatusApiTest {
 
   @Test
   void metricsAreServedAsPrometheusText() {
-    HttpResponse<String> metrics = DOOR.call("GET", "/metrics", "");
+    HttpResponse<String> metrics = API.call("GET", "/metrics", "");
     assertThat(metrics.headers().firstValue("Content-Type").orElse("")).startsWith("text/plain");
     assertThat(metrics.body())
         .contains("flotilla_balancer_requests_total{group=\"g1\",op=\"get\",outcome=\"applied\"}")

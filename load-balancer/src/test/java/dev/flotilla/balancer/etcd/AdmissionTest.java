@@ -109,7 +109,7 @@ final class AdmissionTest {
         call,
         new Metadata(),
         (_, _) -> {
-          assertThat(Admission.PASS.get()).isNotNull();
+          assertThat(Admission.PERMIT.get()).isNotNull();
           return new ServerCall.Listener<>() {
             @Override
             public void onMessage(Q message) {

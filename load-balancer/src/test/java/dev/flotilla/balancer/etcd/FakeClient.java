@@ -11,7 +11,7 @@ class FakeClient<A> extends ServerCallStreamObserver<A> {
   /** Whether it reads what it is sent at once. */
   boolean reads = true;
 
-  /** Whether the call has ended, whoever ended it. */
+  /** Whether the call was ended by either side. */
   boolean over;
 
   private boolean ready = true;

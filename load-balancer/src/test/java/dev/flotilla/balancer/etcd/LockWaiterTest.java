@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace.Trouble;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Clients that want one lock through two balancers, and may hang up at any moment. */
 final class LockWaiterTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final Pass PASS = TestGates.pass();
+  private static final Permit PERMIT = TestGates.permit();
   private static final ByteString NAME = ByteString.copyFromUtf8("L");
 
   private final LocalKeyspace keyspace = new LocalKeyspace();
@@ -58,13 +58,13 @@ final class LockWaiterTest {
       call = new Call(this);
       new LockWaiter<>(
           balancer,
-          new EtcdCall(PASS, null, false),
+          new EtcdCall(PERMIT, null, false),
           call,
           NAME,
           ByteString.copyFromUtf8(value),
           lease,
           "expired",
-          turn -> turn);
+          acquired -> acquired);
     }
 
     void unlock() {
@@ -77,7 +77,7 @@ final class LockWaiterTest {
     }
   }
 
-  private static final class Call extends FakeClient<LockWaiter.Turn> {
+  private static final class Call extends FakeClient<LockWaiter.Acquired> {
     private final Client client;
 
     Call(Client client) {
@@ -85,7 +85,7 @@ final class LockWaiterTest {
     }
 
     @Override
-    public void onNext(LockWaiter.Turn turn) {
+    public void onNext(LockWaiter.Acquired acquired) {
       client.holds |= !isCancelled();
     }
   }
@@ -121,7 +121,7 @@ final class LockWaiterTest {
         world.runOne();
       }
       leader.call.hangUp();
-      world.pass(SECOND);
+      world.permit(SECOND);
 
       assertThat(keys()).as("after %d tasks", tasks).isEqualTo(1);
     }
@@ -141,9 +141,9 @@ final class LockWaiterTest {
         world.runOne();
       }
       keyspace.trouble(Trouble.OVERLOADED);
-      world.pass(2 * SECOND);
+      world.permit(2 * SECOND);
       keyspace.trouble(Trouble.NONE);
-      world.pass(2 * SECOND);
+      world.permit(2 * SECOND);
 
       assertThat(waiter.holds).as("after %d tasks", tasks).isTrue();
       waiter.unlock();
@@ -171,7 +171,7 @@ final class LockWaiterTest {
           }
         }
         case 5 -> keyspace.trouble(Trouble.values()[random.nextInt(4)]);
-        case 6 -> world.pass(SECOND);
+        case 6 -> world.permit(SECOND);
         default -> {
           for (int i = random.nextInt(6); i > 0; i--) {
             world.runOne();
@@ -188,11 +188,11 @@ final class LockWaiterTest {
       }
     }
     for (int served = 0; served < clients.size(); served++) {
-      world.pass(100 * SECOND);
+      world.permit(100 * SECOND);
       assertThat(clients.stream().filter(one -> one.holds)).as("somebody's turn").hasSize(1);
       clients.stream().filter(one -> one.holds).forEach(Client::unlock);
     }
-    world.pass(100 * SECOND);
+    world.permit(100 * SECOND);
     assertThat(keys()).isZero();
   }
 }

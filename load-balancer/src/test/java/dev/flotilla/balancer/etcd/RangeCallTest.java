@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.Pass;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
@@ -33,7 +33,7 @@ final class RangeCallTest {
           new GateLimits(64, 64, 8, 1, Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
 
-  private final Pass pass = gate.enter(gate.connect("somebody"));
+  private final Permit permit = gate.enter(gate.connect("somebody"));
 
   @AfterEach
   void close() {
@@ -53,7 +53,7 @@ final class RangeCallTest {
   }
 
   private CompletableFuture<RangeResponse> readAll() {
-    return RangeCall.read(store, new EtcdCall(pass, null, false), RangeCall.prefix(PREFIX).build());
+    return RangeCall.read(store, new EtcdCall(permit, null, false), RangeCall.prefix(PREFIX).build());
   }
 
   @Test
@@ -63,7 +63,7 @@ final class RangeCallTest {
     assertThat(readAll().join().getKvsCount()).isEqualTo(14);
 
     assertThat(gate.memoryBytes()).isGreaterThan(14 * MEGABYTE);
-    pass.close();
+    permit.close();
     assertThat(gate.memoryBytes()).isZero();
   }
 
@@ -82,7 +82,7 @@ final class RangeCallTest {
   void whoHasHungUpGetsNoFurtherPages() {
     putMegabytes(10);
     int before = keyspace.requests().size();
-    pass.close();
+    permit.close();
 
     assertThat(readAll()).isCompletedExceptionally();
 

@@ -76,8 +76,8 @@ final class AuditTrailTest {
   private static KvAnswer put(Gate gate, Caller caller) {
     byte[] key = "app/k".getBytes(StandardCharsets.US_ASCII);
     byte[] value = "secret".getBytes(StandardCharsets.US_ASCII);
-    try (Pass pass = gate.enter(caller)) {
-      return pass.execute(
+    try (Permit permit = gate.enter(caller)) {
+      return permit.execute(
               new KvRequest.Put(key, value, KvRequest.Precondition.NONE, 0), CallOptions.DEFAULT)
           .join();
     }

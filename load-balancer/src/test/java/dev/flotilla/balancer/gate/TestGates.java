@@ -23,12 +23,12 @@ public final class TestGates {
     return new Gate(service, limits, new AccessControl(access, null), audit, registry);
   }
 
-  public static Pass pass() {
-    return pass(AccessSource.OPEN);
+  public static Permit permit() {
+    return permit(AccessSource.OPEN);
   }
 
-  /** The pass of an anonymous caller, who loses all rights once access is enabled. */
-  public static Pass pass(AccessSource access) {
+  /** The permit of an anonymous caller, who loses all rights once access is enabled. */
+  public static Permit permit(AccessSource access) {
     Gate gate = gate(new NoGroups(), LIMITS, access, new SimpleMeterRegistry());
     return gate.enter(gate.connect("somebody"));
   }

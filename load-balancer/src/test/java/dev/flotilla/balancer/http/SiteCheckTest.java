@@ -49,7 +49,7 @@ final class SiteCheckTest {
   void aNameThatSomebodyRegisteredIsNot(String host) {
     HttpProblem problem = refused(request(HttpMethod.GET, "Host", host));
     assertThat(problem.status()).isEqualTo(421);
-    assertThat(problem.sentence()).contains("balancer.host-names");
+    assertThat(problem.detail()).contains("balancer.host-names");
   }
 
   @Test

@@ -69,12 +69,12 @@ final class ClusterWatchTest {
     now.forEach(Runnable::run);
   }
 
-  private static ClusterWatch.News next(ClusterWatch.Watcher watcher) throws InterruptedException {
+  private static ClusterWatch.Update next(ClusterWatch.Watcher watcher) throws InterruptedException {
     return watcher.next().orElseThrow();
   }
 
-  private static List<String> texts(ClusterWatch.News news) {
-    return news.items().stream().map(item -> item.event().text()).toList();
+  private static List<String> texts(ClusterWatch.Update update) {
+    return update.items().stream().map(item -> item.event().text()).toList();
   }
 
   @Test
@@ -108,11 +108,11 @@ final class ClusterWatchTest {
     }
     long lostMillis = 5_000 + 390 * StatusHistory.STEP_MILLIS;
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
-      assertThat(watcher.past()).hasSize(StatusHistory.MAX_MOMENTS);
+      assertThat(watcher.past()).hasSize(StatusHistory.MAX_SAMPLES);
       assertThat(watcher.past())
-          .allSatisfy(moment ->
-              assertThat(moment.lost())
-                  .isEqualTo(moment.atMillis() < lostMillis ? List.of() : List.of("g1")));
+          .allSatisfy(sample ->
+              assertThat(sample.lost())
+                  .isEqualTo(sample.atMillis() < lostMillis ? List.of() : List.of("g1")));
       assertThat(next(watcher).items())
           .filteredOn(item -> item.event().kind() == ClusterEvent.Kind.QUORUM_LOST)
           .singleElement()
@@ -129,9 +129,9 @@ final class ClusterWatchTest {
 
   @Test
   void whoComesLateReadsWhatNodesRemember() throws InterruptedException {
-    nodes.tell(1, 10, EventKind.EVENT_KIND_CAMPAIGN, "n1 asks for votes");
-    nodes.tell(1, 20, EventKind.EVENT_KIND_LEADER, "n1 leads g1");
-    nodes.tell(2, 15, EventKind.EVENT_KIND_FOLLOWER, "n2 follows n1");
+    nodes.publish(1, 10, EventKind.EVENT_KIND_CAMPAIGN, "n1 asks for votes");
+    nodes.publish(1, 20, EventKind.EVENT_KIND_LEADER, "n1 leads g1");
+    nodes.publish(2, 15, EventKind.EVENT_KIND_FOLLOWER, "n2 follows n1");
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
       assertThat(texts(next(watcher))).containsExactly("n1 asks for votes", "n1 leads g1");
       tick();
@@ -145,7 +145,7 @@ final class ClusterWatchTest {
       next(watcher);
       nodes.silent.put(1, true);
       tick();
-      ClusterWatch.News lost = next(watcher);
+      ClusterWatch.Update lost = next(watcher);
       assertThat(texts(lost))
           .containsExactlyInAnyOrder("n1 does not answer", "g1 has no leader that answers");
       assertThat(lost.snapshot()).isNotNull();
@@ -167,7 +167,7 @@ final class ClusterWatchTest {
       tick();
       watch.report(
           ClusterEvent.Kind.CHAOS, ClusterEvent.Severity.WARN, null, "n2", "n2 starts again");
-      ClusterWatch.News all = next(watcher);
+      ClusterWatch.Update all = next(watcher);
       assertThat(texts(all)).containsExactly("n2 was killed", "n2 starts again");
       assertThat(all.snapshot()).isNotNull();
     }
@@ -198,7 +198,7 @@ final class ClusterWatchTest {
     private final Map<Integer, List<NodeEvent>> events = new HashMap<>();
     int asked;
 
-    void tell(int node, long number, EventKind kind, String text) {
+    void publish(int node, long number, EventKind kind, String text) {
       events
           .computeIfAbsent(node, id -> new ArrayList<>())
           .add(
@@ -218,7 +218,7 @@ final class ClusterWatchTest {
       int node = Integer.parseInt(address.substring("a:".length()));
       asked++;
       if (silent.getOrDefault(node, false)) {
-        return CompletableFuture.completedFuture(new NodeAnswer.Silent("does not answer"));
+        return CompletableFuture.completedFuture(new NodeAnswer.Unreachable("does not answer"));
       }
       NodeStatus.Builder status =
           NodeStatus.newBuilder()

@@ -13,7 +13,7 @@ import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.request.ClientCall;
@@ -157,12 +157,12 @@ public final class Applier {
         change(handle, handle.blocked.takeFirst(), handle.blocked.rest());
       } while (handle.blocked.untilRetryNanos(nowNanos) == 0);
       if (handle.blocked.isEmpty() && handle.failure == null) {
-        handle.waitsForRoom = false;
+        handle.waitsForSpace = false;
         log.info(
             "{}: disk space available again, applied up to {}",
             handle.name,
             handle.machine.applied().index());
-        listener.onEvent(new ApplyEvent.RoomChanged(handle.group, true));
+        listener.onEvent(new ApplyEvent.DiskSpaceChanged(handle.group, true));
       }
     }
   }
@@ -177,15 +177,15 @@ public final class Applier {
   }
 
   /** Keeps the work for a retry. The state machine has not changed. */
-  private void block(StateMachineHandle handle, ApplierWork work, NoRoomException cause) {
-    if (!handle.waitsForRoom) {
-      handle.waitsForRoom = true;
+  private void block(StateMachineHandle handle, ApplierWork work, NoSpaceException cause) {
+    if (!handle.waitsForSpace) {
+      handle.waitsForSpace = true;
       log.warn(
           "{}: refusing commands, no disk space to apply entries after {}: {}",
           handle.name,
           handle.machine.applied().index(),
           String.valueOf(cause.getCause()));
-      listener.onEvent(new ApplyEvent.RoomChanged(handle.group, false));
+      listener.onEvent(new ApplyEvent.DiskSpaceChanged(handle.group, false));
     }
     handle.blocked.refused(work, clock.nanoTime());
   }
@@ -220,7 +220,7 @@ public final class Applier {
       checkApplied(handle, entries, results);
       handle.unpublishedBytes += bytes;
       answer(handle, entries, proposals, results);
-    } catch (NoRoomException e) {
+    } catch (NoSpaceException e) {
       block(handle, new ApplierWork.Apply(handle.group, entries, proposals, bytes), e);
       return;
     } catch (Throwable e) {
@@ -385,7 +385,7 @@ public final class Applier {
         throw new IllegalStateException(
             "snapshot of " + install.base().index() + " installed a state at " + applied);
       }
-    } catch (NoRoomException e) {
+    } catch (NoSpaceException e) {
       block(handle, install, e);
       return;
     } catch (Throwable e) {
@@ -426,7 +426,7 @@ public final class Applier {
     AppliedPosition position;
     try {
       long startedNanos = clock.nanoTime();
-      position = whole ? handle.machine.flush() : handle.machine.flushBehind();
+      position = whole ? handle.machine.flush() : handle.machine.flushAsync();
       handle.metrics.flush.record(clock.nanoTime() - startedNanos);
     } catch (Throwable e) {
       if (DiskFullException.isCauseOf(e)) {

@@ -56,7 +56,7 @@ public sealed interface ApplyEvent {
   record SnapshotSent(int group, int peer, boolean success, long index) implements OfReplica {}
 
   /** Whether the disk has room to apply entries; initially true. */
-  record RoomChanged(int group, boolean room) implements OfReplica {}
+  record DiskSpaceChanged(int group, boolean hasSpace) implements OfReplica {}
 
   /** The state machine threw an exception: its replica must stop (H30). */
   record MachineFailed(int group, String reason, Throwable cause) implements OfReplica {}

@@ -6,7 +6,7 @@ import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.SimpleStateMachine;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.StateStorageException;
@@ -94,7 +94,7 @@ public final class SavedStateMachine implements StateMachine {
       disk.syncDirectory(target);
     } catch (IOException e) {
       throw DiskFullException.isCauseOf(e)
-          ? new NoRoomException("writing " + target + FILE, e)
+          ? new NoSpaceException("writing " + target + FILE, e)
           : new StateStorageException("writing " + target + FILE, false, e);
     }
   }

@@ -24,7 +24,7 @@ public final class StateMachineHandle {
   final BlockedApplies blocked = new BlockedApplies();
 
   /** Whether the loop has been notified that the disk is full. */
-  boolean waitsForRoom;
+  boolean waitsForSpace;
 
   /** The position last reported to the loop. */
   public AppliedPosition published;

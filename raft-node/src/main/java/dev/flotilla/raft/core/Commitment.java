@@ -57,7 +57,7 @@ final class Commitment {
   void applied(long index) {
     if (index > announcedIndex) {
       throw new IllegalStateException(
-          "applied " + index + " although only " + announcedIndex + " was handed over");
+          "applied " + index + " although only " + announcedIndex + " was announced");
     }
     appliedIndex = Math.max(appliedIndex, index);
   }

@@ -77,7 +77,7 @@ final class ConfigChange {
     if (!replica.isLeader()) {
       return Refusal.NOT_LEADER;
     }
-    if (transfer.isUnderWay()) {
+    if (transfer.isInProgress()) {
       return Refusal.TRANSFERRING;
     }
     if (!isSettled()) {

@@ -40,10 +40,10 @@ final class Inflights {
     if (count == sizes.length) {
       grow();
     }
-    int slot = (head + count) & (sizes.length - 1);
-    lastIndexes[slot] = lastIndex;
-    sizes[slot] = appendBytes;
-    rounds[slot] = round;
+    int position = (head + count) & (sizes.length - 1);
+    lastIndexes[position] = lastIndex;
+    sizes[position] = appendBytes;
+    rounds[position] = round;
     count++;
     bytes += appendBytes;
   }
@@ -74,10 +74,10 @@ final class Inflights {
     long[] biggerRounds = new long[2 * capacity];
     int[] biggerSizes = new int[2 * capacity];
     for (int i = 0; i < count; i++) {
-      int slot = (head + i) & (capacity - 1);
-      biggerIndexes[i] = lastIndexes[slot];
-      biggerRounds[i] = rounds[slot];
-      biggerSizes[i] = sizes[slot];
+      int position = (head + i) & (capacity - 1);
+      biggerIndexes[i] = lastIndexes[position];
+      biggerRounds[i] = rounds[position];
+      biggerSizes[i] = sizes[position];
     }
     lastIndexes = biggerIndexes;
     rounds = biggerRounds;

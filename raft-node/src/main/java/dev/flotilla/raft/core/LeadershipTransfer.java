@@ -35,7 +35,7 @@ final class LeadershipTransfer {
     this.followers = followers;
   }
 
-  boolean isUnderWay() {
+  boolean isInProgress() {
     return target != 0;
   }
 

@@ -94,7 +94,7 @@ final class MembershipReconciler {
             replica.options.electionTimeoutMinNanos());
       }
     }
-    if (!change.isSettled() || transfer.isUnderWay()) {
+    if (!change.isSettled() || transfer.isInProgress()) {
       return;
     }
     Membership next = withRegistered(membership);

@@ -190,7 +190,7 @@ public final class RaftCore {
       return;
     }
     rounds.scheduleNextHeartbeat();
-    if (!quiescence.replacesHeartbeat(configChange.isSettled() && !transfer.isUnderWay())) {
+    if (!quiescence.replacesHeartbeat(configChange.isSettled() && !transfer.isInProgress())) {
       reads.startRound();
     }
     transfer.onHeartbeat();
@@ -202,7 +202,7 @@ public final class RaftCore {
     Refusal refusal = null;
     if (!replica.isLeader()) {
       refusal = Refusal.NOT_LEADER;
-    } else if (transfer.isUnderWay()) {
+    } else if (transfer.isInProgress()) {
       refusal = Refusal.TRANSFERRING;
     } else if (!replication.hasRoomFor(input.payload())) {
       refusal = Refusal.OVERLOADED;
@@ -592,6 +592,6 @@ public final class RaftCore {
         staleReplicas.ignored(),
         peers,
         election.campaigns(),
-        transfer.isUnderWay());
+        transfer.isInProgress());
   }
 }

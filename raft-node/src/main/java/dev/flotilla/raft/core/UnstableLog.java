@@ -12,7 +12,7 @@ import java.util.List;
  * sum of their sizes.
  */
 final class UnstableLog {
-  private Entry[] ring = new Entry[64];
+  private Entry[] buffer = new Entry[64];
   private int head;
   private int size;
   private long first;
@@ -32,18 +32,18 @@ final class UnstableLog {
       throw new IllegalStateException(
           "entry " + entry.index() + " cached after " + (first + size - 1));
     }
-    if (size == ring.length) {
+    if (size == buffer.length) {
       grow();
     }
-    ring[(head + size) & (ring.length - 1)] = entry;
+    buffer[(head + size) & (buffer.length - 1)] = entry;
     size++;
     bytes += entry.sizeBytes();
   }
 
   void truncateFrom(long index) {
     while (size > 0 && first + size > index) {
-      int last = (head + size - 1) & (ring.length - 1);
-      bytes -= ring[last].sizeBytes();
+      int last = (head + size - 1) & (buffer.length - 1);
+      bytes -= buffer[last].sizeBytes();
       clear(last);
       size--;
     }
@@ -70,7 +70,7 @@ final class UnstableLog {
   }
 
   void reset(long nextIndex) {
-    Arrays.fill(ring, null);
+    Arrays.fill(buffer, null);
     head = 0;
     size = 0;
     bytes = 0;
@@ -78,7 +78,7 @@ final class UnstableLog {
   }
 
   Entry get(long index) {
-    return ring[(head + (int) (index - first)) & (ring.length - 1)];
+    return buffer[(head + (int) (index - first)) & (buffer.length - 1)];
   }
 
   /**
@@ -105,24 +105,24 @@ final class UnstableLog {
   }
 
   private void dropFirst() {
-    bytes -= ring[head].sizeBytes();
+    bytes -= buffer[head].sizeBytes();
     clear(head);
-    head = (head + 1) & (ring.length - 1);
+    head = (head + 1) & (buffer.length - 1);
     size--;
     first++;
   }
 
-  @SuppressWarnings("NullAway") // slots outside head..head+size hold nothing and are never read
-  private void clear(int slot) {
-    ring[slot] = null;
+  @SuppressWarnings("NullAway") // positions outside head..head+size hold nothing and are never read
+  private void clear(int position) {
+    buffer[position] = null;
   }
 
   private void grow() {
-    Entry[] bigger = new Entry[2 * ring.length];
+    Entry[] bigger = new Entry[2 * buffer.length];
     for (int i = 0; i < size; i++) {
-      bigger[i] = ring[(head + i) & (ring.length - 1)];
+      bigger[i] = buffer[(head + i) & (buffer.length - 1)];
     }
-    ring = bigger;
+    buffer = bigger;
     head = 0;
   }
 }

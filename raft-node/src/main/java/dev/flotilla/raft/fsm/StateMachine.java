@@ -10,7 +10,7 @@ import java.util.Optional;
  * <p>An invalid command gets an error result, never an exception. Exceptions mean:
  *
  * <ul>
- *   <li>{@link NoRoomException}: the disk is full. The call is repeated later.
+ *   <li>{@link NoSpaceException}: the disk is full. The call is repeated later.
  *   <li>{@link StateStorageException}: the disk failed, and the process ends. If the state is
  *       damaged, the next start sets it aside and opens the state machine in an empty folder.
  *   <li>Any other: a fault of the replica, which stops (H30).
@@ -26,7 +26,7 @@ public interface StateMachine extends AutoCloseable {
    * applied position included, become visible together and later durable together (H36).
    *
    * @return for each entry the results of its commands, in order
-   * @throws NoRoomException no entry was applied
+   * @throws NoSpaceException no entry was applied
    */
   List<List<byte[]>> apply(List<CommittedEntry> entries);
 
@@ -46,7 +46,7 @@ public interface StateMachine extends AutoCloseable {
    *
    * @return the position that a restart would recover now, thanks to earlier calls; never decreases
    */
-  default AppliedPosition flushBehind() {
+  default AppliedPosition flushAsync() {
     return flush();
   }
 
@@ -60,7 +60,7 @@ public interface StateMachine extends AutoCloseable {
    * Replaces the whole state by a checkpoint; durable on return. The files stay. After a crash
    * during the call, it may be repeated with the same checkpoint.
    *
-   * @throws NoRoomException the state is unchanged
+   * @throws NoSpaceException the state is unchanged
    */
   void install(String directory);
 
@@ -96,7 +96,7 @@ public interface StateMachine extends AutoCloseable {
    * Whether the command only makes the state smaller, so that it is accepted while the disk is
    * nearly full. Depends on nothing but the command; called from any thread.
    */
-  default boolean freesRoom(byte[] command) {
+  default boolean freesSpace(byte[] command) {
     return false;
   }
 

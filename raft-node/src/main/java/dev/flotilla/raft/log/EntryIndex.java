@@ -33,11 +33,11 @@ final class EntryIndex {
   }
 
   long location(long index) {
-    return locations[slot(index)];
+    return locations[position(index)];
   }
 
   int payloadLength(long index) {
-    return lengths[slot(index)];
+    return lengths[position(index)];
   }
 
   long firstLocation() {
@@ -85,7 +85,7 @@ final class EntryIndex {
     payloadBytes = 0;
   }
 
-  private int slot(long index) {
+  private int position(long index) {
     if (index < firstIndex || index > lastIndex()) {
       throw new IndexOutOfBoundsException(
           "entry " + index + " of " + firstIndex + ".." + lastIndex());

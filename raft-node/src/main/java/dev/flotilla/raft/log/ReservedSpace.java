@@ -21,7 +21,7 @@ final class ReservedSpace {
   private static final long MAX_BYTES = 4L << 20;
 
   /** The file is created only if this many times its size is free. */
-  private static final int ROOM_FACTOR = 8;
+  private static final int FREE_SPACE_FACTOR = 8;
 
   private final Disk disk;
   private final String path;
@@ -41,7 +41,7 @@ final class ReservedSpace {
     this.background = background;
   }
 
-  void want() {
+  void request() {
     settled.set(false);
     reserve();
   }
@@ -52,7 +52,7 @@ final class ReservedSpace {
       background.submit(() -> {
         int releasesBefore = releases.get();
         try {
-          settled.set(fileExists() || (disk.usableBytes() >= ROOM_FACTOR * bytes && createFile()));
+          settled.set(fileExists() || (disk.usableBytes() >= FREE_SPACE_FACTOR * bytes && createFile()));
         } catch (IOException e) {
           LOG.warn("no space reserved for the log: {}", e.toString());
           settled.set(false);

@@ -132,7 +132,7 @@ final class SegmentAllocator {
    * @param unwritten no batch was written to it, so it can be deleted; otherwise it may hold the
    *     only copy
    */
-  void giveUp(Segment segment, boolean unwritten, Exception cause) {
+  void abandon(Segment segment, boolean unwritten, Exception cause) {
     try {
       segment.file.close();
       if (unwritten) {

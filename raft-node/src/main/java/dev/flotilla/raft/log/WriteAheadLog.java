@@ -119,7 +119,7 @@ public final class WriteAheadLog implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       recovery.close(e);
       if (active != null) {
-        allocator.giveUp(active, unwritten, e);
+        allocator.abandon(active, unwritten, e);
       }
       throw e;
     }
@@ -136,7 +136,7 @@ public final class WriteAheadLog implements AutoCloseable {
    * it; see {@link ReservedSpace}.
    */
   public void reserveSpace() {
-    reserved.want();
+    reserved.request();
   }
 
   public Set<Integer> groups() {

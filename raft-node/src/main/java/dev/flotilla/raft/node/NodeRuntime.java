@@ -61,7 +61,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   private final NodeReceiver receiver;
   private final NodeMetrics metrics;
   private final NodeEvents events;
-  private final CompletableFuture<Void> toldToBegin = new CompletableFuture<>();
+  private final CompletableFuture<Void> bootstrapRequested = new CompletableFuture<>();
   private boolean closed;
 
   /**
@@ -171,11 +171,11 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
             return false;
           }
           try {
-            BeginMark.set(env.disk());
+            BootstrapMarker.set(env.disk());
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
-          toldToBegin.complete(null);
+          bootstrapRequested.complete(null);
           return true;
         });
   }
@@ -185,8 +185,8 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     return replica.getMembersCount() == 0 && replica.getLastIndex() == 0 && replica.getTerm() == 0;
   }
 
-  public CompletableFuture<Void> toldToBegin() {
-    return toldToBegin;
+  public CompletableFuture<Void> bootstrapRequested() {
+    return bootstrapRequested;
   }
 
   @Override

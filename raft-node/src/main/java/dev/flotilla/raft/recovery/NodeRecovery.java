@@ -19,7 +19,7 @@ import dev.flotilla.raft.log.BackgroundWork;
 import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.log.LogIdentity;
 import dev.flotilla.raft.log.WriteAheadLog;
-import dev.flotilla.raft.node.BeginMark;
+import dev.flotilla.raft.node.BootstrapMarker;
 import dev.flotilla.raft.node.NodeRuntime;
 import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.ReplicaFolder;
@@ -77,7 +77,7 @@ public final class NodeRecovery {
   private NodeRuntime recover(List<ReplicaSpec> configured, BackgroundWork background)
       throws IOException {
     Disk disk = env.disk();
-    boolean bootstrap = BeginMark.isSet(disk);
+    boolean bootstrap = BootstrapMarker.isSet(disk);
     List<ReplicaSpec> specs =
         bootstrap ? configured.stream().map(ReplicaSpec::asNew).toList() : configured;
     NodeIdentityFile identity =
@@ -103,7 +103,7 @@ public final class NodeRecovery {
       }
       wal.sync();
       if (bootstrap) {
-        BeginMark.clear(disk);
+        BootstrapMarker.clear(disk);
       }
       wal.reserveSpace();
       List<ReplicaFolder> folders = List.copyOf(logs.folders().values());

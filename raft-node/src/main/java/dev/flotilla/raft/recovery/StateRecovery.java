@@ -76,7 +76,7 @@ final class StateRecovery {
         throw e;
       }
       log.error("{}: its state is damaged", folder.name(), e);
-      folder.setStateAside();
+      folder.quarantineState();
     }
     return spec.stateMachine().open(folder.state());
   }

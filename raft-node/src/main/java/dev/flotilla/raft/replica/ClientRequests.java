@@ -63,7 +63,7 @@ final class ClientRequests {
   private long confirmedMillis;
 
   /** Whether the disk has room to apply committed entries. */
-  private boolean room = true;
+  private boolean hasSpace = true;
 
   ClientRequests(
       ReplicaContext context,
@@ -88,21 +88,21 @@ final class ClientRequests {
     leader = hint;
   }
 
-  void roomChanged(boolean now) {
-    room = now;
+  void diskSpaceChanged(boolean now) {
+    hasSpace = now;
   }
 
   /**
    * Whether the disk is too full for a command, in the log or in the state machine. Commands that
    * free room may use most of the reserve.
    */
-  boolean lacksRoomFor(ByteString command) {
-    if (!room) {
+  boolean lacksSpaceFor(ByteString command) {
+    if (!hasSpace) {
       return true;
     }
     return context.disk.isFull(context.nowNanos)
         && (context.disk.isCritical(context.nowNanos)
-            || !stateMachine.freesRoom(command.toByteArray()));
+            || !stateMachine.freesSpace(command.toByteArray()));
   }
 
   /** Accepts one request from the queue, or refuses it. */
@@ -116,7 +116,7 @@ final class ClientRequests {
       refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, "not the leader");
       return;
     }
-    if (kind == ClientCall.Kind.COMMAND && lacksRoomFor(call.body())) {
+    if (kind == ClientCall.Kind.COMMAND && lacksSpaceFor(call.body())) {
       refuse(call, ErrorCode.ERROR_CODE_DISK_FULL, "the leader's disk is nearly full");
       return;
     }

@@ -113,7 +113,7 @@ public final class DiskSpaceMonitor {
             usable,
             reserveBytes,
             nowFull ? "refusing commands" : "taking commands again");
-        events.tell(
+        events.publish(
             nowFull ? EventKind.EVENT_KIND_DISK_FULL : EventKind.EVENT_KIND_DISK_AVAILABLE,
             node
                 + (nowFull ? " refuses commands: " : " takes commands again: ")

@@ -252,9 +252,9 @@ public final class Replica implements Effects {
             failed.reason());
         compaction.failed(context.nowNanos);
       }
-      case ApplyEvent.RoomChanged changed -> {
-        metrics.waitsForRoom.set(!changed.room());
-        requests.roomChanged(changed.room());
+      case ApplyEvent.DiskSpaceChanged changed -> {
+        metrics.waitsForSpace.set(!changed.hasSpace());
+        requests.diskSpaceChanged(changed.hasSpace());
       }
       case ApplyEvent.Installed installed -> {
         long index = installed.base().index();
@@ -321,7 +321,7 @@ public final class Replica implements Effects {
     if (command.isEmpty()) {
       return;
     }
-    if (requests.lacksRoomFor(UnsafeByteOperations.unsafeWrap(command.get()))) {
+    if (requests.lacksSpaceFor(UnsafeByteOperations.unsafeWrap(command.get()))) {
       wake.refused(context.nowNanos);
       return;
     }

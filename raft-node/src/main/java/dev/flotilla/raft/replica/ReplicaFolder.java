@@ -155,7 +155,7 @@ public final class ReplicaFolder implements AutoCloseable {
   public void prepare() throws IOException {
     if (disk.exists(path + DAMAGED_MARK)) {
       log.warn("{}: its state was found damaged before the restart", name);
-      setStateAside();
+      quarantineState();
     }
     disk.createDirectories(state());
     disk.createDirectories(snapshots());
@@ -197,7 +197,7 @@ public final class ReplicaFolder implements AutoCloseable {
    */
   public void discardDivergedLog() throws IOException {
     disk.deleteRecursively(snapshots());
-    setStateAside();
+    quarantineState();
     disk.delete(path + REFUTED_MARK);
     disk.syncDirectory(path);
   }
@@ -205,7 +205,7 @@ public final class ReplicaFolder implements AutoCloseable {
   /**
    * Replaces the damaged state by an empty folder. The last damaged state is kept for inspection.
    */
-  public void setStateAside() throws IOException {
+  public void quarantineState() throws IOException {
     if (disk.exists(state())) {
       disk.deleteRecursively(path + SET_ASIDE);
       disk.rename(state(), path + SET_ASIDE);

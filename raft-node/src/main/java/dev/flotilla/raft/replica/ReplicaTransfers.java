@@ -68,7 +68,7 @@ public final class ReplicaTransfers {
     }
     nextNanos = context.nowNanos + DISK_FULL_PAUSE_NANOS;
     CoreStatus status = replica.status();
-    votersWithRoom(status)
+    votersWithSpace(status)
         .filter(peer -> peer.matchIndex() == status.lastIndex())
         .min(Comparator.comparingLong(PeerStatus::sinceContactNanos))
         .ifPresent(peer -> {
@@ -87,7 +87,7 @@ public final class ReplicaTransfers {
    */
   private int warmSuccessor(CoreStatus status) {
     List<Integer> byUptime =
-        votersWithRoom(status)
+        votersWithSpace(status)
             .filter(peer -> keepsUp(peer, status.lastIndex(), context.options.raft()))
             .map(PeerStatus::node)
             .sorted(Comparator.comparingInt(node -> context.reportOf(node).uptimeMillis()))
@@ -108,7 +108,7 @@ public final class ReplicaTransfers {
             && peer.sinceContactNanos() < options.heartbeatNanos();
   }
 
-  private Stream<PeerStatus> votersWithRoom(CoreStatus status) {
+  private Stream<PeerStatus> votersWithSpace(CoreStatus status) {
     return status.peers().stream()
         .filter(peer -> status.membership().voters().contains(peer.node()))
         .filter(peer -> !context.reportOf(peer.node()).diskLow());

@@ -12,7 +12,7 @@ final class ClusterChecks {
   record Position(long index, long term) {}
 
   /** Of one replica: what took the place of a lost one knows nothing of its votes (H50). */
-  record Ballot(int voter, long incarnation, long term) {}
+  record VoteKey(int voter, long incarnation, long term) {}
 
   private record Leader(int node, long incarnation) {}
 
@@ -21,11 +21,11 @@ final class ClusterChecks {
   private record Commit(long term, long committedInTerm) {}
 
   private final Map<Long, Leader> leaders = new HashMap<>();
-  private final Map<Ballot, Integer> votes = new HashMap<>();
+  private final Map<VoteKey, Integer> votes = new HashMap<>();
   private final Map<Position, Content> written = new HashMap<>();
   private final TreeMap<Long, Commit> committed = new TreeMap<>();
   private final Map<Long, Long> applied = new HashMap<>();
-  private final Map<Long, Long> readsBegun = new HashMap<>();
+  private final Map<Long, Long> readsStarted = new HashMap<>();
   private long highestTerm;
 
   long committedIndex() {
@@ -62,7 +62,7 @@ final class ClusterChecks {
   }
 
   void voted(int voter, long incarnation, long term, int candidate) {
-    Integer before = votes.put(new Ballot(voter, incarnation, term), candidate);
+    Integer before = votes.put(new VoteKey(voter, incarnation, term), candidate);
     require(
         before == null || before == candidate,
         "n" + voter + " voted twice in term " + term + ": " + before + ", " + candidate);
@@ -100,19 +100,19 @@ final class ClusterChecks {
 
   /** Whatever is committed anywhere may have been acknowledged to some client. */
   void readBegins(long readId) {
-    readsBegun.put(readId, committedIndex());
+    readsStarted.put(readId, committedIndex());
   }
 
   void readServed(long readId, long index) {
-    Long begun = readsBegun.remove(readId);
-    require(begun != null, "read " + readId + " answered twice");
+    Long committedAtStart = readsStarted.remove(readId);
+    require(committedAtStart != null, "read " + readId + " answered twice");
     require(
-        begun == null || index >= begun,
-        "read " + readId + " sees " + index + " although " + begun + " was committed before");
+        committedAtStart == null || index >= committedAtStart,
+        "read " + readId + " sees " + index + " although " + committedAtStart + " was committed before");
   }
 
   void readRefused(long readId) {
-    require(readsBegun.remove(readId) != null, "read " + readId + " answered twice");
+    require(readsStarted.remove(readId) != null, "read " + readId + " answered twice");
   }
 
   static void require(boolean holds, String what) {

@@ -123,7 +123,7 @@ final class LogComparisonTest {
     assertThat(leader.receive(new LogDiffers(3, 1, 2, 1))).contains(new Effect.LogRefuted(1));
   }
 
-  /** Only the leader of a term makes its entries, so whoever has others is wrong. */
+  /** Only the leader of a term makes its entries, so a replica that has others is wrong. */
   @Test
   void aLeaderNeverGivesUpEntriesOfItsOwnTerm() {
     TestReplica leader = TestReplica.leaderOfThree();

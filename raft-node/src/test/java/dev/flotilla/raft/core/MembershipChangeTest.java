@@ -143,7 +143,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void h49ARemovedLeaderLeadsUntilTheChangeIsCommittedAndThenHandsOver() {
+  void h49ARemovedLeaderLeadsUntilTheChangeIsCommittedAndThenTransfersLeadership() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     change(leader, voters(2, 3));
     leader.sync();
@@ -187,7 +187,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void h49WhoeverMissedItsRemovalIsToldByThoseWhoKnowItCommitted() {
+  void h49AReplicaThatMissedItsRemovalIsToldByThoseWhoKnowItCommitted() {
     TestReplica member = memberThatGoesOnWithout3();
     PreVoteRequest asked = new PreVoteRequest(3, 1, 2, 9, 1);
     assertThat(sent(member.receive(asked)))
@@ -209,7 +209,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void h49WhoeverStandsInOneHalfOfAJointMembershipIsNotRemoved() {
+  void h49AReplicaThatStandsInOneHalfOfAJointMembershipIsNotRemoved() {
     TestReplica member = TestReplica.of(1, 1, 2, 3);
     Membership joint = new Membership(Set.of(1, 2), Set.of(1, 2, 3), Set.of(), Set.of());
     member.receive(new AppendEntries(2, 1, 1, 0, 0, 0, 1, List.of(membership(1, joint))));

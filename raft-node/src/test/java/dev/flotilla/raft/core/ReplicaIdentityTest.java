@@ -62,7 +62,7 @@ class ReplicaIdentityTest {
 
   /** Found by the simulator: two founders without their disks began a group anew beside the old. */
   @Test
-  void h50AGroupIsBegunByAllOfItsVotersOrNotAtAll() {
+  void h50AGroupIsBootstrappedByAllOfItsVotersOrNotAtAll() {
     TestReplica candidate =
         replica(1, Membership.ofVoters(Set.of(1, 2, 3)), ReplicaIdentity.of(10));
     candidate.tickAtDeadline();
@@ -375,7 +375,7 @@ class ReplicaIdentityTest {
   }
 
   @Test
-  void whoeverWasToldToJoinWaitsForAMembershipThatHoldsIt() {
+  void aReplicaToldToJoinWaitsForAMembershipThatHoldsIt() {
     TestReplica joining = replica(4, Membership.EMPTY, new ReplicaIdentity(40, true));
     assertThat(joining.status().membershipStatus()).isEqualTo(MembershipStatus.JOINING);
     assertThat(joining.core.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);

@@ -32,7 +32,7 @@ final class SimNode {
 
   private ReplicaIdentity identity;
   private final TreeMap<Long, State> snapshots = new TreeMap<>();
-  private final Set<HardState> writtenBallots = new HashSet<>();
+  private final Set<HardState> writtenHardStates = new HashSet<>();
   private State state;
   private State flushed;
 
@@ -74,7 +74,7 @@ final class SimNode {
     state = new State(0, 0, 0, bootstrap);
     flushed = state;
     snapshots.clear();
-    writtenBallots.clear();
+    writtenHardStates.clear();
     cluster.mark(bootstrap.isEmpty() ? "wiped, told to join" : "wiped");
     cluster.trace("n" + id + " wiped, now " + identity);
   }
@@ -287,7 +287,7 @@ final class SimNode {
           require(hardState.vote() == disk.hardState.vote(), "durable vote changed on n" + id);
         }
         disk.hardState = hardState;
-        writtenBallots.add(hardState);
+        writtenHardStates.add(hardState);
       }
       case Effect.InstallSnapshot(SnapshotMeta base) -> {
         cluster.mark("snapshot installed");
@@ -467,7 +467,7 @@ final class SimNode {
    * The log of hard states is ordered: what was written once has been on disk, whatever followed.
    */
   private boolean wasWritten(long term, int vote) {
-    return writtenBallots.contains(new HardState(term, vote));
+    return writtenHardStates.contains(new HardState(term, vote));
   }
 
   /** What a leader did by itself. */

@@ -60,7 +60,7 @@ class SnapshotTest {
     leader.step(new Input.Applied(2));
     int chain = leader.core.chainAt(2);
     assertThat(leader.step(new Input.Compact(9)))
-        .as("never beyond what was handed over")
+        .as("never beyond what was announced")
         .containsExactly(new Compacted(new SnapshotMeta(2, 1, chain, voters(1, 2, 3))));
     leader.write();
     assertThat(leader.step(new Input.Compact(1))).isEmpty();
@@ -327,8 +327,8 @@ class SnapshotTest {
   }
 
   @Test
-  void h9NothingIsCalledAppliedBeforeItWasHandedOver() {
+  void h9NothingIsCalledAppliedBeforeItWasAnnounced() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
-    assertThatThrownBy(() -> leader.step(new Input.Applied(2))).hasMessageContaining("handed over");
+    assertThatThrownBy(() -> leader.step(new Input.Applied(2))).hasMessageContaining("was announced");
   }
 }

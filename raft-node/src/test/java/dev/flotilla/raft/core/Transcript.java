@@ -182,7 +182,7 @@ final class Transcript {
     step(from, new Input.SnapshotSent(to.id, true, base.index()));
   }
 
-  /** Time passes for everyone; whoever has something to do does it when it is due. */
+  /** Time passes on all nodes; each does its work when it is due. */
   private void pass(long nanos) {
     long end = nowNanos + nanos;
     while (true) {

@@ -39,7 +39,7 @@ final class LogFailureTest {
     });
   }
 
-  /** H32: whoever tries an fsync again is told a lie. */
+  /** H32: a retried fsync falsely reports success. */
   @Test
   void theFirstFailedSyncPoisonsTheLogForGood() {
     fail(Operation.SYNC);
@@ -198,7 +198,7 @@ final class LogFailureTest {
         assertThat(reserved.release(new DiskFullException("full"))).isTrue();
       }
     });
-    reserved.want();
+    reserved.request();
     assertThat(small.exists("wal.reserved")).isFalse();
 
     reserved.reserve();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 final class DamageTest {
   private static final int GROUP = RuntimeCluster.GROUP;
-  private static final int HURT = 3;
+  private static final int DAMAGED = 3;
   private static final String FOLDER = "groups/g" + GROUP;
 
   private static RuntimeCluster withWrites(long seed, int writes) throws IOException {
@@ -34,14 +34,14 @@ final class DamageTest {
     return cluster;
   }
 
-  private static SimulatedDisk hurt(RuntimeCluster cluster) {
-    return cluster.nodes.get(HURT).disk;
+  private static SimulatedDisk damagedDisk(RuntimeCluster cluster) {
+    return cluster.nodes.get(DAMAGED).disk;
   }
 
   /** The node is down, and what it wrote is on the platter. */
   private static SimulatedDisk stop(RuntimeCluster cluster) {
-    cluster.kill(HURT);
-    return hurt(cluster);
+    cluster.kill(DAMAGED);
+    return damagedDisk(cluster);
   }
 
   /** It is one of the group's voters again, and has what the others have. */
@@ -52,12 +52,12 @@ final class DamageTest {
 
   private static void awaitVoter(RuntimeCluster cluster) {
     cluster.await(
-        "node " + HURT + " to be a voter again",
+        "node " + DAMAGED + " to be a voter again",
         60_000,
         () -> {
           int leader = cluster.leaderNow(GROUP);
           return leader != 0
-              && cluster.replica(leader, GROUP).getVotersList().contains(HURT)
+              && cluster.replica(leader, GROUP).getVotersList().contains(DAMAGED)
               && cluster.replica(leader, GROUP).getVotersList().size() == 3;
         });
     cluster.write("set after damage");
@@ -76,7 +76,7 @@ final class DamageTest {
   }
 
   private static String identity(RuntimeCluster cluster) throws IOException {
-    byte[] file = hurt(cluster).content(FOLDER + "/replica-a");
+    byte[] file = damagedDisk(cluster).content(FOLDER + "/replica-a");
     return java.util.HexFormat.of().formatHex(file, 40, 48);
   }
 
@@ -86,7 +86,7 @@ final class DamageTest {
       SimulatedDisk disk = stop(cluster);
       String before = identity(cluster);
       disk.flipBit(segments(disk).getFirst(), 512 * 9 + 60, 2);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       assertThat(identity(cluster)).isNotEqualTo(before);
       awaitRejoined(cluster);
     }
@@ -96,7 +96,7 @@ final class DamageTest {
   void aNodeWithoutItsLogRejoins() throws IOException {
     try (RuntimeCluster cluster = withWrites(2, 22)) {
       stop(cluster).deleteRecursively("wal");
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       awaitRejoined(cluster);
     }
   }
@@ -108,7 +108,7 @@ final class DamageTest {
       for (String name : disk.list("")) {
         disk.deleteRecursively(name);
       }
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       awaitRejoined(cluster);
     }
   }
@@ -118,7 +118,7 @@ final class DamageTest {
   void aStateAheadOfTheLogIsNotServedBeforeTheGroupHasLetItIn() throws IOException {
     try (RuntimeCluster cluster = withWrites(4, 22)) {
       stop(cluster);
-      try (RegisterMachine machine = new RegisterMachine(hurt(cluster), FOLDER + "/state", false)) {
+      try (RegisterMachine machine = new RegisterMachine(damagedDisk(cluster), FOLDER + "/state", false)) {
         long next = machine.applied().index() + 1;
         long end = cluster.replica(cluster.awaitLeader(GROUP), GROUP).getLastIndex();
         for (long index = next; index <= end; index++) {
@@ -127,22 +127,22 @@ final class DamageTest {
         machine.flush();
       }
       // What the state machine says cannot be checked; that the log does not have it can.
-      hurt(cluster).deleteRecursively("wal");
+      damagedDisk(cluster).deleteRecursively("wal");
       String before = identity(cluster);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       assertThat(identity(cluster)).isNotEqualTo(before);
     }
   }
 
   @Test
   void aLogThatBeginsAfterTheStateWithNoSnapshotBetweenRejoins() throws IOException {
-    try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(HURT)) {
+    try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(DAMAGED)) {
       cutOffBetweenResetAndInstall(cluster);
-      for (String name : hurt(cluster).list(FOLDER + "/snapshots")) {
-        hurt(cluster).deleteRecursively(FOLDER + "/snapshots/" + name);
+      for (String name : damagedDisk(cluster).list(FOLDER + "/snapshots")) {
+        damagedDisk(cluster).deleteRecursively(FOLDER + "/snapshots/" + name);
       }
       String before = identity(cluster);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       assertThat(identity(cluster)).isNotEqualTo(before);
       cluster.awaitEqualStates(GROUP);
     }
@@ -151,26 +151,26 @@ final class DamageTest {
   /** Received, verified, acknowledged, and damaged before it was installed. */
   @Test
   void aReceivedSnapshotThatIsDamagedBeforeItsInstallIsFetchedAgain() throws IOException {
-    try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(HURT)) {
+    try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(DAMAGED)) {
       cutOffBetweenResetAndInstall(cluster);
       String snapshots = FOLDER + "/snapshots";
-      String snapshot = snapshots + "/" + hurt(cluster).list(snapshots).getFirst();
-      hurt(cluster).flipBit(snapshot + "/state", 3, 1);
-      cluster.start(HURT);
-      assertThat(hurt(cluster).exists(snapshot)).isFalse();
+      String snapshot = snapshots + "/" + damagedDisk(cluster).list(snapshots).getFirst();
+      damagedDisk(cluster).flipBit(snapshot + "/state", 3, 1);
+      cluster.start(DAMAGED);
+      assertThat(damagedDisk(cluster).exists(snapshot)).isFalse();
       cluster.awaitEqualStates(GROUP);
-      assertThat(cluster.nodes.get(HURT).machines.get(GROUP).installs).isPositive();
+      assertThat(cluster.nodes.get(DAMAGED).machines.get(GROUP).installs).isPositive();
     }
   }
 
   private static void cutOffBetweenResetAndInstall(RuntimeCluster cluster) throws IOException {
-    cluster.start(HURT);
-    cluster.nodes.get(HURT).applierPaused = true;
+    cluster.start(DAMAGED);
+    cluster.nodes.get(DAMAGED).applierPaused = true;
     cluster.await(
         "the log to begin after the snapshot",
-        () -> cluster.replica(HURT, GROUP).getFirstIndex() > 1);
-    cluster.kill(HURT);
-    cluster.nodes.get(HURT).applierPaused = false;
+        () -> cluster.replica(DAMAGED, GROUP).getFirstIndex() > 1);
+    cluster.kill(DAMAGED);
+    cluster.nodes.get(DAMAGED).applierPaused = false;
   }
 
   /**
@@ -178,8 +178,8 @@ final class DamageTest {
    */
   @Test
   void aDamagedSnapshotIsNotSentAgainAndAgain() throws IOException {
-    try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(HURT)) {
-      cluster.start(HURT);
+    try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(DAMAGED)) {
+      cluster.start(DAMAGED);
       cluster.awaitEqualStates(GROUP);
       int leader = cluster.awaitLeader(GROUP);
       SimulatedDisk disk = cluster.nodes.get(leader).disk;
@@ -188,10 +188,10 @@ final class DamageTest {
       disk.flipBit(snapshots + "/" + snapshot + "/state", 3, 1);
       // The follower loses everything and needs that snapshot.
       stop(cluster);
-      for (String name : hurt(cluster).list("")) {
-        hurt(cluster).deleteRecursively(name);
+      for (String name : damagedDisk(cluster).list("")) {
+        damagedDisk(cluster).deleteRecursively(name);
       }
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       cluster.await("equal states", 60_000, () -> cluster.statesAreEqual(GROUP));
     }
   }
@@ -199,11 +199,11 @@ final class DamageTest {
   @Test
   void aDamagedStateIsMadeAnewFromTheLogWhenThatIsWhole() throws IOException {
     try (RuntimeCluster cluster = withWrites(5, 22)) {
-      cluster.nodes.get(HURT).machines.get(GROUP).flush();
+      cluster.nodes.get(DAMAGED).machines.get(GROUP).flush();
       SimulatedDisk disk = stop(cluster);
       String before = identity(cluster);
       disk.flipBit(FOLDER + "/state/state", 5, 3);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       assertThat(identity(cluster)).isEqualTo(before);
       cluster.awaitEqualStates(GROUP);
     }
@@ -212,11 +212,11 @@ final class DamageTest {
   @Test
   void aDamagedStateWhoseLogIsCompactedIsFetchedFromThePeers() throws IOException {
     try (RuntimeCluster cluster = withWrites(6, 600)) {
-      assertThat(cluster.replica(HURT, GROUP).getFirstIndex()).isGreaterThan(1);
+      assertThat(cluster.replica(DAMAGED, GROUP).getFirstIndex()).isGreaterThan(1);
       SimulatedDisk disk = stop(cluster);
       String before = identity(cluster);
       disk.flipBit(FOLDER + "/state/state", 5, 3);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       assertThat(identity(cluster)).isNotEqualTo(before);
       cluster.awaitEqualStates(GROUP);
     }
@@ -227,7 +227,7 @@ final class DamageTest {
   void damagedAgainBeforeItsNextStartItBecomesAnotherReplicaAgain() throws IOException {
     try (RuntimeCluster cluster = withWrites(10, 600)) {
       stop(cluster).flipBit(FOLDER + "/state/state", 5, 3);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       awaitVoter(cluster);
       for (int i = 0; i < 600; i++) {
         cluster.write("set k" + i % 20 + " " + i);
@@ -236,7 +236,7 @@ final class DamageTest {
       SimulatedDisk disk = stop(cluster);
       String before = identity(cluster);
       disk.flipBit(FOLDER + "/state/state", 5, 3);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       assertThat(identity(cluster)).isNotEqualTo(before);
       cluster.awaitEqualStates(GROUP);
     }
@@ -246,15 +246,15 @@ final class DamageTest {
   @Test
   void damageFoundByTheStateMachineEndsTheProcessAndIsRepairedAtTheNextStart() throws IOException {
     try (RuntimeCluster cluster = withWrites(7, 22)) {
-      cluster.nodes.get(HURT).machines.get(GROUP).damaged = true;
+      cluster.nodes.get(DAMAGED).machines.get(GROUP).damaged = true;
       cluster.command(cluster.awaitLeader(GROUP), "set k1 21");
-      cluster.await("the node to stop", () -> !cluster.nodes.get(HURT).fatal.isEmpty());
-      assertThat(cluster.nodes.get(HURT).fatal).singleElement().asString().startsWith("70 ");
-      assertThat(hurt(cluster).exists(FOLDER + "/STATE-DAMAGED")).isTrue();
-      cluster.kill(HURT);
-      cluster.start(HURT);
-      assertThat(hurt(cluster).exists(FOLDER + "/STATE-DAMAGED")).isFalse();
-      assertThat(hurt(cluster).exists(FOLDER + "/state.damaged")).isTrue();
+      cluster.await("the node to stop", () -> !cluster.nodes.get(DAMAGED).fatal.isEmpty());
+      assertThat(cluster.nodes.get(DAMAGED).fatal).singleElement().asString().startsWith("70 ");
+      assertThat(damagedDisk(cluster).exists(FOLDER + "/STATE-DAMAGED")).isTrue();
+      cluster.kill(DAMAGED);
+      cluster.start(DAMAGED);
+      assertThat(damagedDisk(cluster).exists(FOLDER + "/STATE-DAMAGED")).isFalse();
+      assertThat(damagedDisk(cluster).exists(FOLDER + "/state.damaged")).isTrue();
       cluster.awaitEqualStates(GROUP);
     }
   }
@@ -265,25 +265,25 @@ final class DamageTest {
       SimulatedDisk disk = stop(cluster);
       disk.flipBit(FOLDER + "/replica-a", 50, 0);
       disk.flipBit(FOLDER + "/replica-b", 51, 0);
-      assertThatThrownBy(() -> cluster.start(HURT))
+      assertThatThrownBy(() -> cluster.start(DAMAGED))
           .isInstanceOf(ReplicaDamagedException.class)
           .hasMessageContaining("both copies of term and vote of group 1 are unusable");
       disk.delete(FOLDER + "/replica-a");
       disk.delete(FOLDER + "/replica-b");
-      assertThatThrownBy(() -> cluster.start(HURT))
+      assertThatThrownBy(() -> cluster.start(DAMAGED))
           .isInstanceOf(ReplicaDamagedException.class)
           .hasMessageContaining("missing");
     }
   }
 
-  /** H10, H11: what both of them know is enough, whichever is hurt. */
+  /** H10, H11: what both of them know is enough, whichever is damaged. */
   @Test
   void oneDamagedCopyOfTermAndVoteIsRepairedAndTheReplicaStaysItself() throws IOException {
     try (RuntimeCluster cluster = withWrites(9, 22)) {
       SimulatedDisk disk = stop(cluster);
       String before = identity(cluster);
       disk.flipBit(FOLDER + "/replica-a", 44, 0);
-      cluster.start(HURT);
+      cluster.start(DAMAGED);
       assertThat(identity(cluster)).isEqualTo(before);
       awaitRejoined(cluster);
     }
@@ -310,7 +310,7 @@ final class DamageTest {
         disk.flipBit(path, at, random.nextInt(8));
         cluster.write("set seed " + seed);
         try {
-          cluster.start(HURT);
+          cluster.start(DAMAGED);
           replacement += identity(cluster).equals(before) ? 0 : 1;
           cluster.await(path + " at " + at, 60_000, () -> cluster.statesAreEqual(GROUP));
         } catch (NodeIdentityException e) {

@@ -136,7 +136,7 @@ final class FailoverTest {
   }
 
   @Test
-  void leadershipIsHandedOverOnRequest() throws IOException {
+  void leadershipIsTransferredOnRequest() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a 1");
       int first = cluster.awaitLeader(GROUP);
@@ -222,7 +222,7 @@ final class FailoverTest {
   }
 
   @Test
-  void aNodeThatShutsDownHandsOverFinishesAndFlushes() throws IOException {
+  void aNodeThatShutsDownTransfersLeadershipFinishesAndFlushes() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a 1");
       int leader = cluster.awaitLeader(GROUP);

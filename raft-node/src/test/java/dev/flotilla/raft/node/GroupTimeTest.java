@@ -34,7 +34,7 @@ final class GroupTimeTest {
   }
 
   @Test
-  void oneWrongWallClockMovesNothingWhoeverLeads() throws IOException {
+  void oneWrongWallClockMovesNothingUnderAnyLeader() throws IOException {
     for (long wrongMillis : new long[] {10 * DAY_MILLIS, -10 * DAY_MILLIS}) {
       try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
         cluster.write("set a 1");

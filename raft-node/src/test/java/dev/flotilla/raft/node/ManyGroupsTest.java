@@ -20,7 +20,7 @@ final class ManyGroupsTest {
             node -> node != old && cluster.replica(node, group).getRole() == Role.ROLE_LEADER);
   }
 
-  private static void handOver(RuntimeCluster cluster, int group, int target) {
+  private static void transferLeadership(RuntimeCluster cluster, int group, int target) {
     cluster
         .nodes
         .get(cluster.awaitLeader(group))
@@ -40,7 +40,7 @@ final class ManyGroupsTest {
       cluster.startAll();
       int leader = cluster.awaitLeader(1);
       if (cluster.awaitLeader(2) != leader) {
-        handOver(cluster, 2, leader);
+        transferLeadership(cluster, 2, leader);
       }
       long term = cluster.replica(leader, 2).getTerm();
       cluster.query(leader, "get"); // what its state machine chokes on, and no other has to answer
@@ -114,7 +114,7 @@ final class ManyGroupsTest {
   void aQuiescentLeaderTransfersItsLeadership() throws IOException {
     try (RuntimeCluster cluster = quiescent(8)) {
       int target = cluster.followerOf(cluster.leaderNow(1));
-      handOver(cluster, 1, target);
+      transferLeadership(cluster, 1, target);
       cluster.run(10_000);
       assertThat(cluster.leaderNow(1)).isEqualTo(target);
     }

@@ -282,7 +282,7 @@ final class MembershipTest {
 
   /** H49: the leader removed leads until it is committed, then transfers leadership. */
   @Test
-  void aLeaderThatIsRemovedHandsOverAndServesNothingMore() throws IOException {
+  void aLeaderThatIsRemovedTransfersLeadershipAndServesNothingMore() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
       int leader = cluster.awaitLeader(GROUP);
       long began = cluster.clock.nanoTime();
@@ -451,7 +451,7 @@ final class MembershipTest {
 
   /** H48: the mark stands in the membership, so the next leader goes on where the last one fell. */
   @Test
-  void whoeverLeadsNextPromotesALearnerThatHasCaughtUp() throws IOException {
+  void theNextLeaderPromotesALearnerThatHasCaughtUp() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
       int leader = cluster.awaitLeader(GROUP);
       Change change = ask(cluster, leader, add(4));

@@ -5,7 +5,7 @@ import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.fsm.Wake;
@@ -64,7 +64,7 @@ public final class RegisterMachine implements StateMachine {
   private void requireRoom() {
     if (noRoom) {
       DiskFullException full = new DiskFullException("no space left on device");
-      throw new NoRoomException("no room in " + directory, full);
+      throw new NoSpaceException("no room in " + directory, full);
     }
   }
 
@@ -100,7 +100,7 @@ public final class RegisterMachine implements StateMachine {
   }
 
   @Override
-  public boolean freesRoom(byte[] command) {
+  public boolean freesSpace(byte[] command) {
     String text = new String(command, StandardCharsets.UTF_8);
     return text.startsWith("delete ") || text.equals("tick");
   }

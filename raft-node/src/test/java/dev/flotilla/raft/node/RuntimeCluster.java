@@ -395,7 +395,7 @@ final class RuntimeCluster implements AutoCloseable {
     return client.reply(request);
   }
 
-  /** Writes through whoever leads, and insists on success. */
+  /** Writes through the current leader, and insists on success. */
   Reply write(String text) {
     Reply reply = awaitReply(command(awaitLeader(GROUP), text));
     if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {

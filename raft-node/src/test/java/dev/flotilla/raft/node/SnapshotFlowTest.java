@@ -75,10 +75,10 @@ final class SnapshotFlowTest {
   void aCheckpointWithoutRoomLeavesNoFolder() throws IOException {
     try (RuntimeCluster cluster = withAFollowerFarBehind(3)) {
       SimulatedDisk disk = cluster.nodes.get(cluster.awaitLeader(GROUP)).disk;
-      List<String> begun = new ArrayList<>();
+      List<String> started = new ArrayList<>();
       disk.setFaults((operation, path) -> {
         if (operation == SimulatedDisk.Operation.WRITE && path.contains("staging-")) {
-          begun.add(path);
+          started.add(path);
           throw new DiskFullException("no room for " + path);
         }
       });
@@ -87,7 +87,7 @@ final class SnapshotFlowTest {
       disk.setFaults(SimulatedDisk.Faults.NONE);
       cluster.awaitEqualStates(GROUP);
 
-      assertThat(begun).isNotEmpty().allSatisfy(path -> assertThat(disk.exists(path)).isFalse());
+      assertThat(started).isNotEmpty().allSatisfy(path -> assertThat(disk.exists(path)).isFalse());
     }
   }
 

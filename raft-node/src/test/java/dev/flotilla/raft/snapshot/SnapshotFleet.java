@@ -70,7 +70,7 @@ final class SnapshotFleet {
     this.options = options;
   }
 
-  /** One node; it can be ended and begun again on what its disk holds. */
+  /** One node; it can be stopped and restarted on what its disk holds. */
   final class Node implements SnapshotExchange.Listener {
     final int id;
     SimulatedDisk disk;

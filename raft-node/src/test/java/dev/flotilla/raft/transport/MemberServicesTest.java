@@ -156,7 +156,7 @@ final class MemberServicesTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedAtTheDoor() {
+  void whatMakesNoSenseIsRefusedOnArrival() {
     AddMember good = AddMember.newBuilder().setNode(10).setAddress("127.0.0.1:7010").build();
     ChangeMembersRequest.Builder one = ChangeMembersRequest.newBuilder().setGroup(1);
     assertRefused(ChangeMembersRequest.newBuilder().setAdd(good).build(), "names a group");

@@ -21,7 +21,7 @@ final class MethodAccessTest {
   private static final InetAddress ELSEWHERE = address(10, 0, 0, 2);
 
   @Test
-  void whoeverIsElsewhereMayOnlyRead() {
+  void aCallerThatIsElsewhereMayOnlyRead() {
     assertThat(answers(false, ELSEWHERE, AdminGrpc.getTransferLeadershipMethod()))
         .containsExactly(Status.Code.PERMISSION_DENIED);
     assertThat(answers(false, ELSEWHERE, AdminGrpc.getChangeMembersMethod()))
@@ -30,7 +30,7 @@ final class MethodAccessTest {
   }
 
   @Test
-  void whoeverIsOnThisMachineMayChangeTheNode() {
+  void aCallerThatIsOnThisMachineMayChangeTheNode() {
     for (InetAddress caller : List.of(HERE, InetAddress.getLoopbackAddress())) {
       assertThat(answers(false, caller, AdminGrpc.getTransferLeadershipMethod())).isEmpty();
     }

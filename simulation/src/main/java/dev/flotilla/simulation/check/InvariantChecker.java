@@ -493,7 +493,7 @@ public final class InvariantChecker implements RunObserver {
 
   @Override
   public StateMachine watched(Host host, int group, StateMachine machine) {
-    return new WatchedMachine(
+    return new CheckedStateMachine(
         host.id(),
         machine,
         Objects.requireNonNull(applyCheckers.get(group)),

@@ -48,7 +48,7 @@ public final class Nemesis {
     world.balancers().stream()
         .filter(balancer -> !balancer.hasRightRing())
         .forEach(Balancer::restart);
-    world.network().healForGood();
+    world.network().healPermanently();
     world.hosts().forEach(Host::heal);
     world.trace().note(0, "healed");
   }

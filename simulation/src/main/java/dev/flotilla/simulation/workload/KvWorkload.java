@@ -128,7 +128,7 @@ public final class KvWorkload extends Workload {
   }
 
   private void readFrom(int number) {
-    if (number >= plan.keys() || recorder.room(Operations.key(number)) <= 0) {
+    if (number >= plan.keys() || recorder.remainingCapacity(Operations.key(number)) <= 0) {
       return;
     }
     Operations.Drawn drawn = Operations.read(Operations.key(number), Consistency.LINEARIZABLE);

@@ -87,7 +87,7 @@ final class Operations {
     }
     for (int i = 0; i < DRAWS; i++) {
       String key = key(random.nextInt(plan.keys()));
-      if (recorder.room(key) > FINAL_READ_RESERVE) {
+      if (recorder.remainingCapacity(key) > FINAL_READ_RESERVE) {
         return random.nextInt(100) < plan.readPercent() ? get(key, random) : write(key, random);
       }
     }

@@ -52,7 +52,7 @@ public final class SimulatedNetwork {
   }
 
   /** Permanently heals all links and cancels pending replays. */
-  public void healForGood() {
+  public void healPermanently() {
     cuts.clear();
     conditions = LinkConditions.CALM;
     healed = true;

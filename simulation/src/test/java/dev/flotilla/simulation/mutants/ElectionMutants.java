@@ -31,7 +31,7 @@ final class ElectionMutants {
         Mutant.of(
                 "vote-forgotten-within-a-term",
                 "H12",
-                "whoever asks next in a term gets a vote too")
+                "the next candidate in a term gets a vote too")
             .in(Focus.ELECTIONS)
             .edit(
                 "Election",

@@ -21,7 +21,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * Where to look for a mutant. The swarm finds most of them; what needs a rare coincidence is looked
- * for in small clusters that are hurt in the fitting way much more often. Whatever a focus does,
+ * for in small clusters that get the relevant faults much more often. Whatever a focus does,
  * the swarm may do too, only more seldom.
  */
 enum Focus {
@@ -121,7 +121,7 @@ enum Focus {
           .fault(Kind.ISOLATE, 1_000, 300, 900)
           .fault(Kind.POWER_LOSS, 250, 20, 200)),
 
-  /** Bits rot, and whoever was hurt comes back soon. */
+  /** Bits rot, and the damaged node comes back soon. */
   DAMAGE(sketch ->
       sketch
           .work(6, 4, 10, 10, 0)

@@ -54,7 +54,7 @@ final class MembershipMutants {
         Mutant.of(
                 "initialised-by-a-majority",
                 "H50",
-                "a group's first leader is elected by a majority, whoever the others are")
+                "a group's first leader is elected by a majority, not by all voters")
             .in(Focus.ELECTIONS)
             .edit(
                 "ReplicaState",

@@ -59,7 +59,7 @@ final class StorageMutants {
             .in(Focus.CRASHES)
             .edit(
                 "Applier",
-                "position = whole ? handle.machine.flush() : handle.machine.flushBehind();",
+                "position = whole ? handle.machine.flush() : handle.machine.flushAsync();",
                 "position = handle.machine.applied();"),
         Mutant.of(
                 "flush-behind-promised-too-early",
@@ -68,8 +68,8 @@ final class StorageMutants {
             .in(Focus.CRASHES)
             .edit(
                 "EngineStateMachine",
-                "engine.flushBehind(() -> durable = position);",
-                "engine.flushBehind(() -> {}); durable = position;"),
+                "engine.flushAsync(() -> durable = position);",
+                "engine.flushAsync(() -> {}); durable = position;"),
         Mutant.of(
                 "drained-without-the-applied-index",
                 "H36",
@@ -77,8 +77,8 @@ final class StorageMutants {
             .in(Focus.CRASHES)
             .edit(
                 "WriteBackEngine",
-                "segment.playInto(sink); tree.forEach(",
-                "segment.playInto(sink); newTree().forEach("),
+                "segment.replay(sink); tree.forEach(",
+                "segment.replay(sink); newTree().forEach("),
         Mutant.of(
                 "applied-index-behind-the-data",
                 "H36",

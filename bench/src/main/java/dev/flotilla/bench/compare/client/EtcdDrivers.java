@@ -36,17 +36,17 @@ public final class EtcdDrivers implements SystemDrivers {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   @Override
-  public Driver.Factory shaped(String shape, String cluster, List<String> servers)
+  public Driver.Factory factory(String clientType, String cluster, List<String> servers)
       throws IOException {
     String leader = leader(servers);
     InetSocketAddress address = SystemDrivers.address(leader);
-    return switch (shape) {
+    return switch (clientType) {
       case SHARED -> count -> new CallbackDriver(count, new EtcdClient(address, 1, TIMEOUT_NANOS));
       case SEPARATE ->
           count -> new CallbackDriver(count, new EtcdClient(address, count, TIMEOUT_NANOS));
       case JSON ->
           count -> new SocketDriver<>(address, count, new EtcdJsonProtocol(leader), TIMEOUT_NANOS);
-      default -> throw new IllegalArgumentException("etcd has no shape " + shape);
+      default -> throw new IllegalArgumentException("etcd has no client type " + clientType);
     };
   }
 

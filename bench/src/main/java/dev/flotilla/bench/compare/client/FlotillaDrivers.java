@@ -29,9 +29,9 @@ public final class FlotillaDrivers implements SystemDrivers {
   private final Map<String, NativeDrivers> streams = new HashMap<>();
 
   @Override
-  public Driver.Factory shaped(String shape, String cluster, List<String> servers)
+  public Driver.Factory factory(String clientType, String cluster, List<String> servers)
       throws IOException {
-    if (shape.equals(FORM)) {
+    if (clientType.equals(FORM)) {
       String balancer = servers.getFirst();
       return connections ->
           new SocketDriver<>(
@@ -40,13 +40,13 @@ public final class FlotillaDrivers implements SystemDrivers {
               new FormProtocol(balancer),
               TIMEOUT.toNanos());
     }
-    NativeDrivers known = streams.get(shape);
+    NativeDrivers known = streams.get(clientType);
     if (known == null) {
-      boolean separate = shape.equals(STREAM_SEPARATE);
+      boolean separate = clientType.equals(STREAM_SEPARATE);
       known =
           new NativeDrivers(
               cluster, servers.subList(1, servers.size()), EVENT_LOOPS, separate, TIMEOUT);
-      streams.put(shape, known);
+      streams.put(clientType, known);
     }
     return known;
   }

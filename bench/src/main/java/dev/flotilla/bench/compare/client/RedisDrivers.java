@@ -28,7 +28,7 @@ public final class RedisDrivers implements SystemDrivers {
   public static final String RESP = "resp";
 
   @Override
-  public Driver.Factory shaped(String shape, String cluster, List<String> servers) {
+  public Driver.Factory factory(String clientType, String cluster, List<String> servers) {
     return connections ->
         new SocketDriver<>(
             SystemDrivers.address(servers.getFirst()),

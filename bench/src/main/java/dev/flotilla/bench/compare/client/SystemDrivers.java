@@ -12,13 +12,13 @@ import java.util.List;
 public interface SystemDrivers {
 
   /**
-   * @param shape a client type listed in {@code Systems}
+   * @param clientType a client type listed in {@code Systems}
    * @param cluster the cluster id; empty if the system has none
    * @param servers host:port of each, in the order that these drivers expect
    * @throws IOException when the servers cannot be queried; the caller retries during startup
-   * @throws IllegalArgumentException for a shape this system does not have
+   * @throws IllegalArgumentException for a client type this system does not have
    */
-  Driver.Factory shaped(String shape, String cluster, List<String> servers) throws IOException;
+  Driver.Factory factory(String clientType, String cluster, List<String> servers) throws IOException;
 
   /** The address of a server, resolved. */
   static InetSocketAddress address(String server) {

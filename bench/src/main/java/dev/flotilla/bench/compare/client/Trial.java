@@ -119,7 +119,7 @@ public final class Trial {
     SystemDrivers drivers =
         (SystemDrivers) Class.forName(plan.drivers()).getConstructor().newInstance();
     new Trial(
-            shape -> drivers.shaped(shape, plan.cluster(), plan.servers()),
+            clientType -> drivers.factory(clientType, plan.cluster(), plan.servers()),
             plan.settings(),
             plan.pids())
         .run(
@@ -134,17 +134,17 @@ public final class Trial {
 
   /** Makes the drivers of a client type. */
   @FunctionalInterface
-  interface Shapes {
-    Driver.Factory shaped(String shape) throws IOException;
+  interface DriverFactories {
+    Driver.Factory factory(String clientType) throws IOException;
   }
 
-  private final Shapes shapes;
+  private final DriverFactories factories;
   private final Settings settings;
   private final Dataset data;
   private final List<Long> serverPids;
 
-  Trial(Shapes shapes, Settings settings, List<Long> serverPids) {
-    this.shapes = shapes;
+  Trial(DriverFactories factories, Settings settings, List<Long> serverPids) {
+    this.factories = factories;
     this.settings = settings;
     this.data = new Dataset("bench-", settings.keys(), settings.valueBytes());
     this.serverPids = serverPids;
@@ -154,13 +154,13 @@ public final class Trial {
     List<String> clientTypes = cells.stream().map(Cell::shape).distinct().toList();
     awaitFirstAnswer(clientTypes.getFirst());
     LoadRun run = new LoadRun(_ -> {}, System::nanoTime);
-    run.load(shapes.shaped(clientTypes.getFirst()), THREADS, OperationSource.everyKey(data, SEED));
+    run.load(factories.factory(clientTypes.getFirst()), THREADS, OperationSource.everyKey(data, SEED));
     for (Work work : Work.values()) {
       double totalSeconds =
           work == Work.SET ? settings.writesFirstSeconds() : settings.readsFirstSeconds();
-      for (String shape : clientTypes) {
+      for (String clientType : clientTypes) {
         run.run(
-            plan(new Cell(shape, work, WARMUP_OUTSTANDING), 0, totalSeconds / clientTypes.size()));
+            plan(new Cell(clientType, work, WARMUP_OUTSTANDING), 0, totalSeconds / clientTypes.size()));
       }
     }
     for (Cell cell : cells) {
@@ -169,11 +169,11 @@ public final class Trial {
   }
 
   /** Waits until a write succeeds, because a new cluster may not have a leader yet. */
-  private void awaitFirstAnswer(String shape) throws IOException {
+  private void awaitFirstAnswer(String clientType) throws IOException {
     long startNanos = System.nanoTime();
     String failure;
     do {
-      failure = tryWrite(shape);
+      failure = tryWrite(clientType);
       if (failure == null) {
         return;
       }
@@ -183,9 +183,9 @@ public final class Trial {
   }
 
   /** Opens a new driver each time: some clients never reconnect after a failed first connection. */
-  private @Nullable String tryWrite(String shape) {
+  private @Nullable String tryWrite(String clientType) {
     AtomicReference<@Nullable CheckedAnswer> answer = new AtomicReference<>();
-    try (Driver driver = shapes.shaped(shape).open(1)) {
+    try (Driver driver = factories.factory(clientType).open(1)) {
       driver.submit(0, new LoadOperation.Set(FIRST_KEY, FIRST_KEY));
       CheckedAnswer given;
       do {
@@ -235,7 +235,7 @@ public final class Trial {
   private LoadPlan plan(Cell cell, double warmupSeconds, double seconds) throws IOException {
     Mix mix = cell.work() == Work.SET ? Mix.SET : Mix.GET;
     return new LoadPlan(
-        shapes.shaped(cell.shape()),
+        factories.factory(cell.shape()),
         cell.outstanding(),
         THREADS,
         OperationSource.mixed(mix, Distribution.UNIFORM, data, SEED),

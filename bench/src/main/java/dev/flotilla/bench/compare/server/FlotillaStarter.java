@@ -30,18 +30,18 @@ public final class FlotillaStarter implements Starter {
   }
 
   @Override
-  public String version(Site site) throws IOException, InterruptedException {
-    return Loopback.firstLine("git", "git", "-C", site.root().toString(), "describe", "--always");
+  public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+    return Loopback.firstLine("git", "git", "-C", environment.root().toString(), "describe", "--always");
   }
 
   @Override
-  public Servers start(Site site, Processes processes) throws IOException, InterruptedException {
-    int port = site.basePort() + PORTS;
+  public Servers start(BenchEnvironment environment, Processes processes) throws IOException, InterruptedException {
+    int port = environment.basePort() + PORTS;
     Loopback.checkFree(port);
     Path data = processes.directory().resolve("data");
     List<String> command =
         List.of(
-            site.root().resolve("flotilla").toString(),
+            environment.root().resolve("flotilla").toString(),
             "up",
             "--processes",
             "--groups=" + groups,
@@ -50,10 +50,10 @@ public final class FlotillaStarter implements Starter {
             "--data-dir=" + data,
             "--output=json");
     // The same heap as the other JVM systems; the script's default is smaller.
-    String heap = "-Xms" + site.serverHeap() + " -Xmx" + site.serverHeap();
-    Map<String, String> environment =
-        Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", site.javaHome().toString());
-    Process supervisor = processes.start(NAME, command, environment);
+    String heap = "-Xms" + environment.serverHeap() + " -Xmx" + environment.serverHeap();
+    Map<String, String> variables =
+        Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", environment.javaHome().toString());
+    Process supervisor = processes.start(NAME, command, variables);
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < TIMEOUT_NANOS
         && !supervisor.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {

@@ -26,17 +26,17 @@ public abstract sealed class PlainServers implements Starter {
    * @param directory for its data
    * @param addresses of all servers
    */
-  abstract List<String> command(Site site, int number, String directory, List<String> addresses)
+  abstract List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses)
       throws IOException;
 
   @Override
-  public Servers start(Site site, Processes processes) throws IOException {
-    List<String> addresses = Loopback.addresses(site.basePort() + portOffset, count);
+  public Servers start(BenchEnvironment environment, Processes processes) throws IOException {
+    List<String> addresses = Loopback.addresses(environment.basePort() + portOffset, count);
     List<Long> pids = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String directory = processes.directory().resolve("n" + i).toString();
-      List<String> command = command(site, i, directory, addresses);
-      pids.add(processes.start("n" + i, command, site.serverEnvironment()).pid());
+      List<String> command = command(environment, i, directory, addresses);
+      pids.add(processes.start("n" + i, command, environment.serverEnvironment()).pid());
     }
     return new Servers("", addresses, pids);
   }
@@ -57,12 +57,12 @@ public abstract sealed class PlainServers implements Starter {
     }
 
     @Override
-    public String version(Site site) throws IOException, InterruptedException {
+    public String version(BenchEnvironment environment) throws IOException, InterruptedException {
       return Loopback.firstLine("etcd-server", "etcd", "--version").replace("etcd Version: ", "");
     }
 
     @Override
-    List<String> command(Site site, int number, String directory, List<String> addresses) {
+    List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses) {
       String client = "http://" + addresses.get(number);
       return List.of(
           "etcd",
@@ -70,11 +70,11 @@ public abstract sealed class PlainServers implements Starter {
           "--data-dir=" + directory,
           "--listen-client-urls=" + client,
           "--advertise-client-urls=" + client,
-          "--listen-peer-urls=" + peer(site, number),
-          "--initial-advertise-peer-urls=" + peer(site, number),
+          "--listen-peer-urls=" + peer(environment, number),
+          "--initial-advertise-peer-urls=" + peer(environment, number),
           "--initial-cluster="
               + IntStream.range(0, MEMBERS)
-                  .mapToObj(i -> "n" + i + "=" + peer(site, i))
+                  .mapToObj(i -> "n" + i + "=" + peer(environment, i))
                   .collect(Collectors.joining(",")),
           "--initial-cluster-state=new",
           "--initial-cluster-token=compare",
@@ -83,8 +83,8 @@ public abstract sealed class PlainServers implements Starter {
           "--log-level=error");
     }
 
-    private static String peer(Site site, int number) {
-      return "http://" + Loopback.HOST + ":" + (site.basePort() + PEER_PORT_OFFSET + number);
+    private static String peer(BenchEnvironment environment, int number) {
+      return "http://" + Loopback.HOST + ":" + (environment.basePort() + PEER_PORT_OFFSET + number);
     }
   }
 
@@ -98,14 +98,14 @@ public abstract sealed class PlainServers implements Starter {
     }
 
     @Override
-    public String version(Site site) throws IOException, InterruptedException {
+    public String version(BenchEnvironment environment) throws IOException, InterruptedException {
       // Redis server v=7.0.15 sha=...
       return Loopback.firstLine("redis-server", "redis-server", "--version")
           .replaceAll(".*\\bv=(\\S+).*", "$1");
     }
 
     @Override
-    List<String> command(Site site, int number, String directory, List<String> addresses) {
+    List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses) {
       String port = addresses.getFirst().substring(Loopback.HOST.length() + 1);
       return List.of(
           "redis-server",
@@ -144,19 +144,19 @@ public abstract sealed class PlainServers implements Starter {
     }
 
     @Override
-    public String version(Site site) throws IOException {
-      return site.versionOf(name, artifact);
+    public String version(BenchEnvironment environment) throws IOException {
+      return environment.versionOf(name, artifact);
     }
 
     @Override
-    public String clientClassPath(Site site) throws IOException {
-      return site.classPathOf(name);
+    public String clientClassPath(BenchEnvironment environment) throws IOException {
+      return environment.classPathOf(name);
     }
 
     @Override
-    List<String> command(Site site, int number, String directory, List<String> addresses)
+    List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses)
         throws IOException {
-      List<String> command = new ArrayList<>(site.serverJvm(site.classPathOf(name)));
+      List<String> command = new ArrayList<>(environment.serverJvm(environment.classPathOf(name)));
       command.addAll(List.of(mainClass, directory, Integer.toString(number)));
       command.addAll(addresses);
       return command;

@@ -10,11 +10,11 @@ public interface Starter {
    *
    * @throws IOException when the system is not installed; the message says how to install it
    */
-  String version(Site site) throws IOException, InterruptedException;
+  String version(BenchEnvironment environment) throws IOException, InterruptedException;
 
   /** The class path of the client process. */
-  default String clientClassPath(Site site) throws IOException {
-    return site.flotillaClassPath();
+  default String clientClassPath(BenchEnvironment environment) throws IOException {
+    return environment.flotillaClassPath();
   }
 
   /**
@@ -22,7 +22,7 @@ public interface Starter {
    *
    * @throws IOException when something cannot be started
    */
-  Servers start(Site site, Processes processes) throws IOException, InterruptedException;
+  Servers start(BenchEnvironment environment, Processes processes) throws IOException, InterruptedException;
 
   /**
    * The servers of a system while it runs.

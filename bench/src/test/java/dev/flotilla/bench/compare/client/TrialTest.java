@@ -24,15 +24,15 @@ final class TrialTest {
   private static final Settings SHORT = new Settings(1, 100, 16, 0.02, 0.02, 0.01, 0.05, "");
 
   private final InMemoryDrivers system = new InMemoryDrivers();
-  private final Set<String> shapes = ConcurrentHashMap.newKeySet();
+  private final Set<String> clientTypes = ConcurrentHashMap.newKeySet();
   private final AtomicInteger starting = new AtomicInteger(2);
 
-  private Driver.Factory drivers(String shape) throws IOException {
+  private Driver.Factory drivers(String clientType) throws IOException {
     if (starting.getAndDecrement() > 0) {
       throw new IOException("nobody listens yet");
     }
-    shapes.add(shape);
-    return system.shaped(shape, "", List.of());
+    clientTypes.add(clientType);
+    return system.factory(clientType, "", List.of());
   }
 
   @Test
@@ -56,6 +56,6 @@ final class TrialTest {
           assertThat(measured.p99Micros()).isGreaterThanOrEqualTo(measured.p50Micros());
         });
     assertThat(system.store).as("the keys and the first one").hasSize(101);
-    assertThat(shapes).containsExactlyInAnyOrder("a", "b");
+    assertThat(clientTypes).containsExactlyInAnyOrder("a", "b");
   }
 }

@@ -45,12 +45,12 @@ final class JsonErrors {
   /** Converts an error raised by the HTTP server. */
   static WebResponse of(HttpProblem problem) {
     return switch (problem.status()) {
-      case 404, 405 -> WebResponse.text(problem.status(), problem.sentence() + "\n");
+      case 404, 405 -> WebResponse.text(problem.status(), problem.detail() + "\n");
       // Clients with a password log in again after this.
       case 401 ->
           response(Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token"));
-      case 413 -> response(Status.RESOURCE_EXHAUSTED.withDescription(problem.sentence()));
-      default -> response(problem.status(), status(problem).withDescription(problem.sentence()));
+      case 413 -> response(Status.RESOURCE_EXHAUSTED.withDescription(problem.detail()));
+      default -> response(problem.status(), status(problem).withDescription(problem.detail()));
     };
   }
 

@@ -92,13 +92,13 @@ final class JsonGateway {
     MethodDescriptor<Message, Message> method = definition.getMethodDescriptor();
     // Over HTTP a keep-alive call is short-lived: it ends after its last response.
     boolean waits = Admission.waits(method) && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
-    if (waits && !request.pass().becomeWaiting()) {
+    if (waits && !request.permit().becomeWaiting()) {
       return CompletableFuture.completedFuture(JsonErrors.response(Admission.REFUSED));
     }
     JsonAnswers answers =
         method.getType().serverSendsOneMessage() ? new JsonAnswers.One() : new JsonAnswers.Many();
     Context context =
-        Admission.context(Context.ROOT, request.pass(), request.header("Grpc-Metadata-hasleader"));
+        Admission.context(Context.ROOT, request.permit(), request.header("Grpc-Metadata-hasleader"));
     LocalCall call = new LocalCall(method, messages, context.withCancellation(), answers);
     if (waits) {
       request.onHangUp(() -> {

@@ -63,7 +63,7 @@ final class EtcdServerTest {
   }
 
   @Test
-  void whoeverHasNotLoggedInSendsSmallRequestsOnly() {
+  void aCallerThatHasNotLoggedInSendsSmallRequestsOnly() {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", etcd.port()).usePlaintext().build();
     try {
@@ -204,12 +204,12 @@ final class EtcdServerTest {
       ServerCallStreamObserver<WatchResponse> watch =
           (ServerCallStreamObserver<WatchResponse>) answers;
       watch.setOnCancelHandler(() -> notices.add("watch cancelled"));
-      boolean[] begun = {false};
+      boolean[] started = {false};
       watch.setOnReadyHandler(() -> {
-        if (begun[0]) {
+        if (started[0]) {
           notices.add("watch ready");
         }
-        begun[0] = true;
+        started[0] = true;
       });
       watches.add(watch);
       return new StreamObserver<>() {

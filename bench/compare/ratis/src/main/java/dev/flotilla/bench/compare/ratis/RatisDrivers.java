@@ -10,12 +10,12 @@ import org.apache.ratis.protocol.RaftGroup;
 public final class RatisDrivers implements SystemDrivers {
 
   @Override
-  public Driver.Factory shaped(String shape, String cluster, List<String> servers) {
+  public Driver.Factory factory(String clientType, String cluster, List<String> servers) {
     RaftGroup group = RatisGroup.of(servers.stream().map(SystemDrivers::address).toList());
-    return switch (shape) {
+    return switch (clientType) {
       case "one-client" -> count -> new CallbackDriver(count, new RatisClient(group, 1, count));
       case "separate" -> count -> new CallbackDriver(count, new RatisClient(group, count, 1));
-      default -> throw new IllegalArgumentException("Ratis has no shape " + shape);
+      default -> throw new IllegalArgumentException("Ratis has no client type " + clientType);
     };
   }
 }

@@ -12,13 +12,13 @@ import java.util.List;
 public final class RheaKvDrivers implements SystemDrivers {
 
   @Override
-  public Driver.Factory shaped(String shape, String cluster, List<String> servers) {
+  public Driver.Factory factory(String clientType, String cluster, List<String> servers) {
     String list = String.join(",", servers);
-    return switch (shape) {
+    return switch (clientType) {
       case "batched" -> count -> new CallbackDriver(count, new RheaKvClient(list, 1, true));
       case "unbatched" -> count -> new CallbackDriver(count, new RheaKvClient(list, 1, false));
       case "separate" -> count -> new CallbackDriver(count, new RheaKvClient(list, count, false));
-      default -> throw new IllegalArgumentException("RheaKV has no shape " + shape);
+      default -> throw new IllegalArgumentException("RheaKV has no client type " + clientType);
     };
   }
 }

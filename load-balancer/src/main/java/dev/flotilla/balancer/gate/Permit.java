@@ -3,7 +3,7 @@ package dev.flotilla.balancer.gate;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KeyWalk;
+import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccRequest;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A permit from the {@link Gate} for one operation at a time. It also tracks the memory reserved
  * for the request and response. Close it after writing the response.
  */
-public final class Pass implements AutoCloseable {
+public final class Permit implements AutoCloseable {
   /** Data is in memory twice: as received and as forwarded. */
   static final int COPIES = 2;
 
@@ -37,35 +37,35 @@ public final class Pass implements AutoCloseable {
   private long watchBytes;
   private boolean closed;
 
-  /** The limit that this pass counts against. */
+  /** The limit that this permit counts against. */
   enum Counted {
     OPERATION,
     WAITING,
-    /** No limit, for example because a parent pass is already counted. */
+    /** No limit, for example because a parent permit is already counted. */
     NOTHING
   }
 
-  Pass(Gate gate, Caller caller, Counted counted) {
+  Permit(Gate gate, Caller caller, Counted counted) {
     this.gate = gate;
     this.caller = caller;
     this.counted = counted;
   }
 
-  /** A child pass that reuses this batch's permit, for one operation at a time. */
-  public Pass inPlace() {
-    return new Pass(gate, caller, Counted.NOTHING);
+  /** A child permit that is counted as part of this batch, for one operation at a time. */
+  public Permit sequentialChild() {
+    return new Permit(gate, caller, Counted.NOTHING);
   }
 
-  /** A pass for another concurrent operation of this batch; null when too many are in flight. */
-  public @Nullable Pass another() {
+  /** A permit for another concurrent operation of this batch; null when too many are in flight. */
+  public @Nullable Permit tryConcurrentChild() {
     return gate.enterBatch(caller);
   }
 
   /**
-   * Moves this pass from the operation limit to the limit for long-lived calls, such as watches and
+   * Moves this permit from the operation limit to the limit for long-lived calls, such as watches and
    * lock waits.
    *
-   * @return false when too many calls wait; the pass then still counts as an operation
+   * @return false when too many calls wait; the permit then still counts as an operation
    */
   public boolean becomeWaiting() {
     if (!gate.enterWaiting(caller)) {
@@ -92,7 +92,7 @@ public final class Pass implements AutoCloseable {
     return reservedBytes;
   }
 
-  /** Records a reservation. If the pass is already closed, releases it and returns false. */
+  /** Records a reservation. If the permit is already closed, releases it and returns false. */
   private boolean keep(long bytes) {
     synchronized (this) {
       if (!closed) {
@@ -121,7 +121,7 @@ public final class Pass implements AutoCloseable {
   }
 
   /** Lists keys. The answer is {@link KvAnswer.Keys}, or a failure. */
-  public CompletableFuture<KvAnswer> list(KeyWalk walk, KvRequest.Scan scan, CallOptions options) {
+  public CompletableFuture<KvAnswer> list(MergingScan walk, KvRequest.Scan scan, CallOptions options) {
     KvAnswer.Failed refused = decide(scan);
     return refused == null ? walk.page(scan, options) : CompletableFuture.completedFuture(refused);
   }
@@ -195,10 +195,10 @@ public final class Pass implements AutoCloseable {
   }
 
   /**
-   * Throttles a batch's next large value. The first MiB of a batch never waits. Call it on the pass
+   * Throttles a batch's next large value. The first MiB of a batch never waits. Call it on the permit
    * of the batch, from its own thread.
    */
-  public void awaitBulkTurn(int bytes) throws InterruptedException {
+  public void throttleBulk(int bytes) throws InterruptedException {
     bulkBytes += bytes;
     if (bulkBytes > UNPACED_BYTES) {
       TimeUnit.NANOSECONDS.sleep(gate.pacer.delayNanos(caller.usage, bytes));
@@ -221,7 +221,7 @@ public final class Pass implements AutoCloseable {
   /**
    * Waits for memory until the timeout.
    *
-   * @return whether the memory was reserved; false once the pass is closed
+   * @return whether the memory was reserved; false once the permit is closed
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
     long needed = (long) COPIES * bytes;

@@ -31,8 +31,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/** The real front door on a free port, before a fake database. */
-final class Door implements AutoCloseable {
+/** The real HTTP API on a free port, backed by a fake database. */
+final class TestApi implements AutoCloseable {
   static final GateLimits LIMITS =
       new GateLimits(4_096, 1 << 20, 8_192, 64 << 20, Duration.ofSeconds(5));
 
@@ -43,25 +43,25 @@ final class Door implements AutoCloseable {
   final FakeOperator operator;
   private final HttpClient client = HttpClient.newHttpClient();
 
-  Door(FakeKv kv, GateLimits limits) {
+  TestApi(FakeKv kv, GateLimits limits) {
     this(kv, limits, true);
   }
 
-  /** One that lets nobody hurt nodes. */
-  static Door harmless(FakeKv kv) {
-    return new Door(kv, LIMITS, false);
+  /** With fault injection disabled. */
+  static TestApi withoutChaos(FakeKv kv) {
+    return new TestApi(kv, LIMITS, false);
   }
 
   /** One whose callers must log in. */
-  static Door guarded(FakeKv kv, AccessSource access) {
-    return new Door(kv, LIMITS, true, access);
+  static TestApi guarded(FakeKv kv, AccessSource access) {
+    return new TestApi(kv, LIMITS, true, access);
   }
 
-  private Door(FakeKv kv, GateLimits limits, boolean chaos) {
+  private TestApi(FakeKv kv, GateLimits limits, boolean chaos) {
     this(kv, limits, chaos, AccessSource.OPEN);
   }
 
-  private Door(FakeKv kv, GateLimits limits, boolean chaos, AccessSource access) {
+  private TestApi(FakeKv kv, GateLimits limits, boolean chaos, AccessSource access) {
     this.kv = kv;
     this.operator = new FakeOperator(kv);
     try {
@@ -70,7 +70,7 @@ final class Door implements AutoCloseable {
               kv,
               limits,
               access,
-              chaos ? operator.door() : operator.harmlessDoor(),
+              chaos ? operator.services() : operator.servicesWithoutChaos(),
               Duration.ofSeconds(2));
     } catch (IOException e) {
       throw new AssertionError("no free port", e);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A key that exists during the whole scan is listed exactly once, because every page begins
  * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
  */
-public final class KeyWalk {
+public final class MergingScan {
   /** Limits the rounds per page, because a round can find no keys. */
   private static final int MAX_ROUNDS = 64;
 
@@ -35,7 +35,7 @@ public final class KeyWalk {
   private final RouterEnvironment.Ticker ticker;
   private final List<Integer> groups;
 
-  public KeyWalk(KvService service, RouterEnvironment.Ticker ticker) {
+  public MergingScan(KvService service, RouterEnvironment.Ticker ticker) {
     this.service = service;
     this.ticker = ticker;
     this.groups =

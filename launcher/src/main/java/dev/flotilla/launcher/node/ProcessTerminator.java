@@ -10,15 +10,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Several nodes in one JVM all end together: continuing with fewer nodes would hide the failure.
  */
-public final class ProcessEnd implements FatalHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(ProcessEnd.class);
+public final class ProcessTerminator implements FatalHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(ProcessTerminator.class);
 
   private final String what;
 
   /**
    * @param what the name of the node or cluster, for the error message
    */
-  public ProcessEnd(String what) {
+  public ProcessTerminator(String what) {
     this.what = what;
   }
 

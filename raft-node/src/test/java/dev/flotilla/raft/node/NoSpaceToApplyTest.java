@@ -10,7 +10,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 /** What is committed has to be applied, and the state machine's disk has no room for it. */
-final class NoRoomToApplyTest {
+final class NoSpaceToApplyTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
   private static RegisterMachine machine(RuntimeCluster cluster, int node) {
@@ -41,7 +41,7 @@ final class NoRoomToApplyTest {
       cluster.run(50);
       assertRefused(cluster.awaitReply(cluster.command(leader, "append a 3")));
       assertThat(
-              cluster.nodes.get(leader).assembly().metrics().groups().get(GROUP).waitsForRoom.get())
+              cluster.nodes.get(leader).assembly().metrics().groups().get(GROUP).waitsForSpace.get())
           .isTrue();
       Reply stale = cluster.awaitReply(staleQuery(cluster, leader, "get a"));
       assertThat(stale.getResult().toStringUtf8()).isEqualTo("1");
@@ -61,7 +61,7 @@ final class NoRoomToApplyTest {
   }
 
   @Test
-  void whoeverWaitsTooLongIsToldWhatIsKnown() throws IOException {
+  void aCallerThatWaitsTooLongIsToldWhatIsKnown() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("append a 1");
       int leader = cluster.awaitLeader(GROUP);

@@ -8,10 +8,10 @@ import java.io.IOException;
  * The marker file {@value #NAME} in a node's folder. It exists from the bootstrap request until the
  * first replicas are created. It is lost with the disk, so it cannot bootstrap a group twice.
  */
-public final class BeginMark {
+public final class BootstrapMarker {
   private static final String NAME = "BEGIN";
 
-  private BeginMark() {}
+  private BootstrapMarker() {}
 
   /** Durable on return. */
   static void set(Disk disk) throws IOException {

@@ -17,62 +17,62 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-final class RecordRingTest {
+final class WriteBackCacheTest {
   private static final int CAPACITY = 8 << 10;
 
-  private final WriteBackCache ring = new WriteBackCache(CAPACITY);
+  private final WriteBackCache cache = new WriteBackCache(CAPACITY);
 
   @Test
   void remembersValuesAndAbsence() {
-    ring.put(bytes("a"), bytes("1"));
-    ring.put(bytes("empty"), bytes(""));
-    ring.put(bytes("gone"), KvEngine.ABSENT);
-    ring.keep(bytes("read"), bytes("2"));
-    ring.keep(bytes("never there"), KvEngine.ABSENT);
+    cache.put(bytes("a"), bytes("1"));
+    cache.put(bytes("empty"), bytes(""));
+    cache.put(bytes("gone"), KvEngine.ABSENT);
+    cache.keep(bytes("read"), bytes("2"));
+    cache.keep(bytes("never there"), KvEngine.ABSENT);
 
-    assertThat(ring.get(bytes("a"))).isEqualTo(bytes("1"));
-    assertThat(ring.get(bytes("empty"))).hasSize(0).isNotSameAs(KvEngine.ABSENT);
-    assertThat(ring.get(bytes("gone"))).isSameAs(KvEngine.ABSENT);
-    assertThat(ring.get(bytes("read"))).isEqualTo(bytes("2"));
-    assertThat(ring.get(bytes("never there"))).isSameAs(KvEngine.ABSENT);
-    assertThat(ring.get(bytes("never seen"))).isNull();
+    assertThat(cache.get(bytes("a"))).isEqualTo(bytes("1"));
+    assertThat(cache.get(bytes("empty"))).hasSize(0).isNotSameAs(KvEngine.ABSENT);
+    assertThat(cache.get(bytes("gone"))).isSameAs(KvEngine.ABSENT);
+    assertThat(cache.get(bytes("read"))).isEqualTo(bytes("2"));
+    assertThat(cache.get(bytes("never there"))).isSameAs(KvEngine.ABSENT);
+    assertThat(cache.get(bytes("never seen"))).isNull();
   }
 
   @Test
   void theLastValueCounts() {
     for (String value : new String[] {"1", "2", "longer", "", "3", "longer than any before"}) {
-      ring.put(bytes("a"), bytes(value));
-      assertThat(ring.get(bytes("a"))).isEqualTo(bytes(value));
+      cache.put(bytes("a"), bytes(value));
+      assertThat(cache.get(bytes("a"))).isEqualTo(bytes(value));
     }
-    ring.put(bytes("a"), KvEngine.ABSENT);
-    assertThat(ring.get(bytes("a"))).isSameAs(KvEngine.ABSENT);
-    ring.put(bytes("a"), bytes("4"));
-    assertThat(ring.get(bytes("a"))).isEqualTo(bytes("4"));
-    assertThat(played(ring.freeze())).containsExactly("a=4");
+    cache.put(bytes("a"), KvEngine.ABSENT);
+    assertThat(cache.get(bytes("a"))).isSameAs(KvEngine.ABSENT);
+    cache.put(bytes("a"), bytes("4"));
+    assertThat(cache.get(bytes("a"))).isEqualTo(bytes("4"));
+    assertThat(played(cache.freeze())).containsExactly("a=4");
   }
 
   @Test
   void whatIsUsedStaysAndWhatIsNotGoes() {
-    ring.keep(bytes("used"), bytes("1"));
-    ring.keep(bytes("unused"), bytes("2"));
+    cache.keep(bytes("used"), bytes("1"));
+    cache.keep(bytes("unused"), bytes("2"));
     for (int i = 0; i < 10_000; i++) {
-      ring.keep(bytes("key-" + i), new byte[180]);
+      cache.keep(bytes("key-" + i), new byte[180]);
       if (i % 5 == 0) {
-        assertThat(ring.get(bytes("used"))).as("after %d others", i).isEqualTo(bytes("1"));
+        assertThat(cache.get(bytes("used"))).as("after %d others", i).isEqualTo(bytes("1"));
       }
     }
-    assertThat(ring.get(bytes("unused"))).isNull();
-    assertThat(ring.get(bytes("key-9999"))).hasSize(180);
+    assertThat(cache.get(bytes("unused"))).isNull();
+    assertThat(cache.get(bytes("key-9999"))).hasSize(180);
   }
 
   @Test
   void keepsAboutAsMuchAsItHasRoomFor() {
     for (int i = 0; i < 1_000; i++) {
-      ring.keep(bytes("key-" + i), new byte[97]);
+      cache.keep(bytes("key-" + i), new byte[97]);
     }
     int kept = 0;
     for (int i = 999; i >= 0; i--) {
-      kept += ring.get(bytes("key-" + i)) == null ? 0 : 1;
+      kept += cache.get(bytes("key-" + i)) == null ? 0 : 1;
     }
     int fitting = CAPACITY / 128;
     assertThat(kept).isBetween(fitting * 3 / 4, fitting);
@@ -80,30 +80,30 @@ final class RecordRingTest {
 
   @Test
   void whatWasReadDoesNotStandInTheWayOfWhatWasWritten() {
-    ring.put(bytes("a"), bytes("1"));
+    cache.put(bytes("a"), bytes("1"));
     int kept = 0;
-    while (ring.keep(bytes("key-" + kept), new byte[97])) {
+    while (cache.keep(bytes("key-" + kept), new byte[97])) {
       kept++;
     }
     assertThat(kept).isBetween(10, CAPACITY / 4 / 128);
 
-    assertThat(played(ring.freeze())).containsExactly("a=1");
-    assertThat(ring.keep(bytes("another"), new byte[97])).isTrue();
-    ring.release();
-    assertThat(ring.get(bytes("a"))).isEqualTo(bytes("1"));
+    assertThat(played(cache.freeze())).containsExactly("a=1");
+    assertThat(cache.keep(bytes("another"), new byte[97])).isTrue();
+    cache.release();
+    assertThat(cache.get(bytes("a"))).isEqualTo(bytes("1"));
   }
 
   @Test
   void aFrozenSegmentHasEachKeyOnceInOrderWithItsLastValueAndKeepsIt() {
-    ring.put(bytes("b"), bytes("1"));
-    ring.put(bytes("a"), bytes("2"));
-    ring.put(bytes("b"), bytes("longer than before, so in another place"));
-    ring.put(bytes("ab"), bytes("3"));
-    ring.put(bytes("a much longer key"), bytes("4"));
-    ring.put(bytes(""), bytes("5"));
-    ring.put(bytes("c"), KvEngine.ABSENT);
-    ring.keep(bytes("only read"), bytes("6"));
-    DirtySegment segment = ring.freeze();
+    cache.put(bytes("b"), bytes("1"));
+    cache.put(bytes("a"), bytes("2"));
+    cache.put(bytes("b"), bytes("longer than before, so in another place"));
+    cache.put(bytes("ab"), bytes("3"));
+    cache.put(bytes("a much longer key"), bytes("4"));
+    cache.put(bytes(""), bytes("5"));
+    cache.put(bytes("c"), KvEngine.ABSENT);
+    cache.keep(bytes("only read"), bytes("6"));
+    DirtySegment segment = cache.freeze();
 
     List<String> expected =
         List.of(
@@ -115,14 +115,14 @@ final class RecordRingTest {
             "c deleted");
     assertThat(played(segment)).isEqualTo(expected);
 
-    ring.put(bytes("a"), bytes("9"));
-    ring.put(bytes("b"), KvEngine.ABSENT);
+    cache.put(bytes("a"), bytes("9"));
+    cache.put(bytes("b"), KvEngine.ABSENT);
     assertThat(played(segment)).isEqualTo(expected);
-    assertThat(ring.get(bytes("a"))).isEqualTo(bytes("9"));
-    assertThat(ring.get(bytes("ab"))).isEqualTo(bytes("3"));
+    assertThat(cache.get(bytes("a"))).isEqualTo(bytes("9"));
+    assertThat(cache.get(bytes("ab"))).isEqualTo(bytes("3"));
 
-    ring.release();
-    assertThat(played(ring.freeze())).containsExactly("a=9", "b deleted");
+    cache.release();
+    assertThat(played(cache.freeze())).containsExactly("a=9", "b deleted");
   }
 
   @Test
@@ -135,25 +135,25 @@ final class RecordRingTest {
     }
     Collections.shuffle(numbers, new Random(3));
     for (int number : numbers) {
-      ring.put(bytes("the same beginning %02d".formatted(number)), bytes(Integer.toString(number)));
+      cache.put(bytes("the same beginning %02d".formatted(number)), bytes(Integer.toString(number)));
     }
-    assertThat(played(ring.freeze())).isEqualTo(expected);
+    assertThat(played(cache.freeze())).isEqualTo(expected);
   }
 
   @Test
   void highBytesComeLast() {
-    ring.put(new byte[] {(byte) 0x80, 0, 0, 0, 0, 1}, bytes(""));
-    ring.put(new byte[] {0x7F, 0, 0, 0, 0, 1}, bytes(""));
+    cache.put(new byte[] {(byte) 0x80, 0, 0, 0, 0, 1}, bytes(""));
+    cache.put(new byte[] {0x7F, 0, 0, 0, 0, 1}, bytes(""));
     List<Byte> firsts = new ArrayList<>();
-    ring.freeze()
-        .playInto((key, value) -> {
+    cache.freeze()
+        .replay((key, value) -> {
           assertThat(value).isNotSameAs(KvEngine.ABSENT);
           firsts.add(key[0]);
         });
     assertThat(firsts).containsExactly((byte) 0x7F, (byte) 0x80);
   }
 
-  /** Against a map, round after round through the ring, with scans and segments in between. */
+  /** Against a map, round after round through the cache, with scans and segments in between. */
   @Test
   void losesNothingThatIsNotWrittenAndInventsNothing() {
     Random random = new Random(11);
@@ -166,29 +166,29 @@ final class RecordRingTest {
         byte[] value = random.nextInt(5) == 0 ? KvEngine.ABSENT : new byte[random.nextInt(40)];
         random.nextBytes(value);
         long most = WriteBackCache.maxBytes(1, key.length() + value.length);
-        if (!ring.hasRoomFor(most)) {
-          if (ring.isFrozen()) {
-            ring.release();
+        if (!cache.hasRoomFor(most)) {
+          if (cache.isFrozen()) {
+            cache.release();
             unwritten.keySet().removeAll(frozen);
           }
           frozen.clear();
           Set<String> inSegment = new HashSet<>();
-          played(ring.freeze()).forEach(line -> inSegment.add(line.split("[= ]", 2)[0]));
+          played(cache.freeze()).forEach(line -> inSegment.add(line.split("[= ]", 2)[0]));
           assertThat(inSegment).isEqualTo(unwritten.keySet());
           frozen.addAll(inSegment);
         }
-        ring.put(bytes(key), value);
+        cache.put(bytes(key), value);
         model.put(key, value);
         unwritten.put(key, value);
         frozen.remove(key);
       } else if (random.nextInt(200) == 0) {
-        assertContainsAll(ring, key, unwritten, model);
+        assertContainsAll(cache, key, unwritten, model);
       } else {
-        byte[] known = ring.get(bytes(key));
+        byte[] known = cache.get(bytes(key));
         if (known != null || unwritten.containsKey(key)) {
           assertThat(known).as(key).isEqualTo(model.get(key));
         } else {
-          ring.keep(bytes(key), model.getOrDefault(key, KvEngine.ABSENT));
+          cache.keep(bytes(key), model.getOrDefault(key, KvEngine.ABSENT));
           model.putIfAbsent(key, KvEngine.ABSENT);
         }
       }
@@ -196,12 +196,12 @@ final class RecordRingTest {
   }
 
   private static void assertContainsAll(
-      WriteBackCache ring,
+      WriteBackCache cache,
       String from,
       Map<String, byte @Nullable []> unwritten,
       Map<String, byte @Nullable []> model) {
     NavigableMap<String, byte[]> seen = new TreeMap<>();
-    ring.unwrittenFrom(bytes(from))
+    cache.unwrittenFrom(bytes(from))
         .forEachRemaining(entry -> {
           String key = new String(entry.getKey(), StandardCharsets.UTF_8);
           assertThat(seen.isEmpty() || seen.lastKey().compareTo(key) < 0).isTrue();
@@ -242,7 +242,7 @@ final class RecordRingTest {
     assertThat(played(large.freeze())).hasSize(all - records);
   }
 
-  /** Records only read crowd each other too, and fall behind the ring without being written. */
+  /** Records only read crowd each other too, and fall behind the cache without being written. */
   @Test
   void whatWasOnlyReadIsNeverMixedUp() {
     Random random = new Random(13);
@@ -260,10 +260,10 @@ final class RecordRingTest {
 
   @Test
   void forgetsWhatItIsTold() {
-    ring.keep(bytes("a"), bytes("1"));
-    ring.forget(bytes("a"));
-    ring.forget(bytes("never there"));
-    assertThat(ring.get(bytes("a"))).isNull();
+    cache.keep(bytes("a"), bytes("1"));
+    cache.forget(bytes("a"));
+    cache.forget(bytes("never there"));
+    assertThat(cache.get(bytes("a"))).isNull();
   }
 
   @Test
@@ -281,18 +281,18 @@ final class RecordRingTest {
 
   @Test
   void knowsNothingAfterClear() {
-    ring.put(bytes("a"), bytes("1"));
-    ring.clear();
-    assertThat(ring.get(bytes("a"))).isNull();
-    assertThat(ring.unwrittenFrom(bytes("")).hasNext()).isFalse();
-    assertThat(ring.hasUnwritten()).isFalse();
+    cache.put(bytes("a"), bytes("1"));
+    cache.clear();
+    assertThat(cache.get(bytes("a"))).isNull();
+    assertThat(cache.unwrittenFrom(bytes("")).hasNext()).isFalse();
+    assertThat(cache.hasUnwritten()).isFalse();
   }
 
   @Test
   void whatIsHandedOutIsTheCallersOwn() {
-    ring.put(bytes("a"), bytes("1"));
-    ring.get(bytes("a"))[0] = 'x';
-    assertThat(ring.get(bytes("a"))).isEqualTo(bytes("1"));
+    cache.put(bytes("a"), bytes("1"));
+    cache.get(bytes("a"))[0] = 'x';
+    assertThat(cache.get(bytes("a"))).isEqualTo(bytes("1"));
   }
 
   @Test
@@ -304,14 +304,14 @@ final class RecordRingTest {
 
   @Test
   void oneSegmentAtATime() {
-    ring.put(bytes("a"), bytes("1"));
-    ring.freeze();
-    assertThatThrownBy(ring::freeze).isInstanceOf(IllegalStateException.class);
+    cache.put(bytes("a"), bytes("1"));
+    cache.freeze();
+    assertThatThrownBy(cache::freeze).isInstanceOf(IllegalStateException.class);
   }
 
   private static List<String> played(KvWrites writes) {
     List<String> lines = new ArrayList<>();
-    writes.playInto((key, value) ->
+    writes.replay((key, value) ->
         lines.add(text(key) + (KvEngine.isAbsent(value) ? " deleted" : "=" + text(value))));
     return lines;
   }

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-final class KeyWalkTest {
+final class MergingScanTest {
   private static final long SECOND = 1_000_000_000L;
 
   private long nowNanos;
@@ -27,7 +27,7 @@ final class KeyWalkTest {
   /** What each scan finds. */
   private List<KvAnswer.Key> keys = List.of();
 
-  private final KeyWalk walk = new KeyWalk(new OneGroupService(this::scan), () -> nowNanos);
+  private final MergingScan walk = new MergingScan(new OneGroupService(this::scan), () -> nowNanos);
 
   /** A scan takes a second and ends early. */
   private KvAnswer scan(KvRequest request, CallOptions options) {
@@ -115,7 +115,7 @@ final class KeyWalkTest {
     SplittableRandom random = new SplittableRandom(19);
     for (int round = 0; round < 60; round++) {
       Groups groups = new Groups();
-      KeyWalk all = new KeyWalk(groups, () -> 0);
+      MergingScan all = new MergingScan(groups, () -> 0);
       Set<ByteString> stay = new TreeSet<>(RangeOrder.BYTES);
       for (int i = 0; i < 400; i++) {
         stay.add(randomKey(random, "s"));
@@ -159,7 +159,7 @@ final class KeyWalkTest {
       groups.keys.add(ByteString.copyFromUtf8("key" + i));
     }
     KvAnswer.Keys page =
-        (KvAnswer.Keys) new KeyWalk(groups, () -> 0).page(scan(1_000), CallOptions.DEFAULT).join();
+        (KvAnswer.Keys) new MergingScan(groups, () -> 0).page(scan(1_000), CallOptions.DEFAULT).join();
     assertThat(page.keys()).hasSize(1_000);
     assertThat(groups.scans).isEqualTo(3);
   }
@@ -169,7 +169,7 @@ final class KeyWalkTest {
     Groups groups = new Groups();
     ByteString key = ByteString.copyFromUtf8("{user7}cart");
     groups.keys.add(key);
-    KeyWalk all = new KeyWalk(groups, () -> 0);
+    MergingScan all = new MergingScan(groups, () -> 0);
     for (String prefix : List.of("{user7}", "{user7}ca", "{user7", "")) {
       groups.scans = 0;
       KeyInterval range = KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix));
@@ -189,7 +189,7 @@ final class KeyWalkTest {
       groups.keys.add(ByteString.copyFromUtf8(start).concat(tail));
     }
     KvAnswer.Keys page =
-        (KvAnswer.Keys) new KeyWalk(groups, () -> 0).page(scan(1), CallOptions.DEFAULT).join();
+        (KvAnswer.Keys) new MergingScan(groups, () -> 0).page(scan(1), CallOptions.DEFAULT).join();
     assertThat(page.next()).isEqualTo(ByteString.copyFromUtf8("aab"));
   }
 }

@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A history written by hand: who did what from when to when, and what they were told. */
-final class Told {
+final class HistoryBuilder {
   static final String KEY = "k";
 
   private final List<Operation> operations = new ArrayList<>();
 
-  static Told nothing() {
-    return new Told();
+  static HistoryBuilder nothing() {
+    return new HistoryBuilder();
   }
 
   static Action put(String value) {
@@ -69,19 +69,19 @@ final class Told {
     return new Answer.Listed(List.of(elements));
   }
 
-  Told ok(long call, long end, Action action, Answer answer) {
+  HistoryBuilder ok(long call, long end, Action action, Answer answer) {
     return add(call, end, action, new Completion.Ok(answer));
   }
 
-  Told open(long call, Action action) {
+  HistoryBuilder open(long call, Action action) {
     return add(call, Operation.NEVER, action, Completion.OPEN);
   }
 
-  Told refused(long call, long end, Action action) {
+  HistoryBuilder refused(long call, long end, Action action) {
     return add(call, end, action, Completion.REFUSED);
   }
 
-  private Told add(long call, long end, Action action, Completion completion) {
+  private HistoryBuilder add(long call, long end, Action action, Completion completion) {
     int id = operations.size() + 1;
     operations.add(new Operation(id, id, KEY, action, call, end, completion));
     return this;

@@ -3,7 +3,7 @@ package dev.flotilla.kv.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** RocksDB on a small file system that others have filled. Skipped where none can be mounted. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
-class RocksDbNoRoomTest {
+class RocksDbNoSpaceTest {
   private static final byte[] COUNT = "count".getBytes(StandardCharsets.UTF_8);
 
   /** Half a memtable in one batch: writes come faster than flushes fail. */
@@ -70,18 +70,18 @@ class RocksDbNoRoomTest {
                   other.write(new KvBatch().put(key(i), noise(i)));
                 }
               })
-          .isInstanceOf(NoRoomException.class);
+          .isInstanceOf(NoSpaceException.class);
       assertThatThrownBy(
               () -> {
                 while (true) {
                   write(engine);
                 }
               })
-          .isInstanceOf(NoRoomException.class);
+          .isInstanceOf(NoSpaceException.class);
     }
     int accepted = written;
     for (int i = 0; i < 10; i++) {
-      assertThatThrownBy(() -> write(engine)).isInstanceOf(NoRoomException.class);
+      assertThatThrownBy(() -> write(engine)).isInstanceOf(NoSpaceException.class);
       assertThat(count(engine)).isEqualTo(accepted);
     }
     assertThatThrownBy(engine::flush).isInstanceOf(EngineException.class);
@@ -113,7 +113,7 @@ class RocksDbNoRoomTest {
                 write(engine);
               }
             })
-        .isInstanceOf(NoRoomException.class);
+        .isInstanceOf(NoSpaceException.class);
     engine.close();
     Files.delete(filler);
     try (KvEngine reopened = new RocksDbEngine(root, "state", resources)) {
@@ -136,7 +136,7 @@ class RocksDbNoRoomTest {
       try {
         write(engine);
         return;
-      } catch (NoRoomException e) {
+      } catch (NoSpaceException e) {
         if (System.nanoTime() - deadlineNanos > 0) {
           throw e;
         }

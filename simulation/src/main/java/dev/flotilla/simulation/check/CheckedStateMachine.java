@@ -2,7 +2,7 @@ package dev.flotilla.simulation.check;
 
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.raft.fsm.NoRoomException;
+import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.simulation.world.Mark;
@@ -13,14 +13,14 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** A state machine whose calls are checked. */
-final class WatchedMachine implements StateMachine {
+final class CheckedStateMachine implements StateMachine {
   private final int node;
   private final StateMachine machine;
   private final ApplyChecker checker;
   private final LongSupplier latestMillis;
   private final World world;
 
-  WatchedMachine(
+  CheckedStateMachine(
       int node,
       StateMachine machine,
       ApplyChecker checker,
@@ -46,7 +46,7 @@ final class WatchedMachine implements StateMachine {
     List<List<byte[]>> results;
     try {
       results = machine.apply(entries);
-    } catch (NoRoomException e) {
+    } catch (NoSpaceException e) {
       world.marks().hit(Mark.NO_ROOM_TO_APPLY);
       world.check(() -> checkUntouched(before, clockMillis, hash));
       throw e;
@@ -100,8 +100,8 @@ final class WatchedMachine implements StateMachine {
   }
 
   @Override
-  public AppliedPosition flushBehind() {
-    return machine.flushBehind();
+  public AppliedPosition flushAsync() {
+    return machine.flushAsync();
   }
 
   @Override
@@ -121,7 +121,7 @@ final class WatchedMachine implements StateMachine {
     long hash = machine.stateHash();
     try {
       machine.install(directory);
-    } catch (NoRoomException e) {
+    } catch (NoSpaceException e) {
       world.check(() -> checkUntouched(before, clockMillis, hash));
       throw e;
     }
@@ -136,8 +136,8 @@ final class WatchedMachine implements StateMachine {
   }
 
   @Override
-  public boolean freesRoom(byte[] command) {
-    return machine.freesRoom(command);
+  public boolean freesSpace(byte[] command) {
+    return machine.freesSpace(command);
   }
 
   @Override

@@ -22,11 +22,11 @@ import java.util.concurrent.TimeoutException;
  * A node asked by itself, past the balancer, which would go and find another one. Who is not among
  * the majority must neither take a write nor answer a read.
  */
-final class OwnDoor {
+final class DirectNodeCheck {
   private static final int GROUP = 1;
   private static final int TIMEOUT_MILLIS = 2_000;
 
-  private OwnDoor() {}
+  private DirectNodeCheck() {}
 
   /**
    * @return how the node refused, in a few words

@@ -12,16 +12,16 @@ import java.util.List;
  * @param lost names of groups that took no writes
  * @param endangered names of groups that took writes but had warnings
  */
-public record Moment(long atMillis, Traffic traffic, List<String> lost, List<String> endangered) {
+public record StatusSample(long atMillis, Traffic traffic, List<String> lost, List<String> endangered) {
 
-  public Moment {
+  public StatusSample {
     lost = List.copyOf(lost);
     endangered = List.copyOf(endangered);
   }
 
-  static Moment of(long atMillis, Traffic traffic, Diagnosis diagnosis) {
+  static StatusSample of(long atMillis, Traffic traffic, Diagnosis diagnosis) {
     List<String> lost = groups(diagnosis, Severity.BAD);
-    return new Moment(
+    return new StatusSample(
         atMillis,
         traffic,
         lost,

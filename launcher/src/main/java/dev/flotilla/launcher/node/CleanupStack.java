@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Closes all added resources, last first, unless {@link #forget} was called. */
-final class Undo implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Undo.class);
+final class CleanupStack implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(CleanupStack.class);
 
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 

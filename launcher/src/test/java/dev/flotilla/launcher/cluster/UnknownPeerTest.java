@@ -57,10 +57,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever reaches the ports of a cluster's nodes, and is no part of it, does no harm to it. */
+/** An unknown peer that reaches the nodes' ports cannot harm the cluster. */
 @Tag("slow")
-class StrangerTest {
-  private static final int STRANGER = 999;
+class UnknownPeerTest {
+  private static final int UNKNOWN_NODE = 999;
   private static final byte[] VALUE = "good".getBytes(StandardCharsets.UTF_8);
 
   /** So that no pause of a busy machine changes the leader. */
@@ -103,7 +103,7 @@ class StrangerTest {
   }
 
   @BeforeEach
-  void look() {
+  void setUp() {
     before = replica(1);
   }
 
@@ -174,7 +174,7 @@ class StrangerTest {
     Hello hello =
         Hello.newBuilder()
             .setClusterId(config.clusterId())
-            .setNode(STRANGER)
+            .setNode(UNKNOWN_NODE)
             .setIncarnation(7)
             .setProtocolVersion(2)
             .setToNode(to)
@@ -186,7 +186,7 @@ class StrangerTest {
             .addMessages(
                 RaftMessage.newBuilder()
                     .setGroup(1)
-                    .setFrom(STRANGER)
+                    .setFrom(UNKNOWN_NODE)
                     .setTo(to)
                     .setTerm(term)
                     .setHeartbeat(Heartbeat.newBuilder().setRound(1)))
@@ -206,7 +206,7 @@ class StrangerTest {
                       .setGroup(1)
                       .setAdd(
                           AddMember.newBuilder()
-                              .setNode(STRANGER)
+                              .setNode(UNKNOWN_NODE)
                               .setAddress("127.0.0.1:" + trap.getLocalPort()))
                       .build());
       ChangeMembersProgress end = steps.next();

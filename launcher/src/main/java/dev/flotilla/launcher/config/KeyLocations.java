@@ -9,11 +9,11 @@ import java.util.TreeSet;
  * The source of each key's value: a line of the file, a flag or an environment variable. Keys are
  * paths, as in {@code nodes.n1.grpc}. A missing key has the place of its section.
  */
-final class KeyPlaces {
+final class KeyLocations {
   private final String file;
   private final Map<String, String> places = new HashMap<>();
 
-  KeyPlaces(String file) {
+  KeyLocations(String file) {
     this.file = file;
   }
 

@@ -15,7 +15,7 @@ import org.awaitility.Awaitility;
  * Writes through the balancer and remembers what was acknowledged. A write without a success is
  * repeated, with the same value, until it has one.
  */
-final class FrontDoor implements AutoCloseable {
+final class RecordingWriter implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
   private static final Duration PATIENCE = Duration.ofSeconds(120);
 
@@ -31,7 +31,7 @@ final class FrontDoor implements AutoCloseable {
    * @param address host:port, asked for with each request: a container that starts again is
    *     published on another port
    */
-  FrontDoor(Supplier<String> address) {
+  RecordingWriter(Supplier<String> address) {
     this.address = address;
   }
 
@@ -83,7 +83,7 @@ final class FrontDoor implements AutoCloseable {
               .pollDelay(Duration.ZERO)
               .pollInterval(Duration.ofMillis(100))
               .ignoreExceptions()
-              .until(() -> send("GET", "/v1/kv/" + key, ""), FrontDoor::isAnswer);
+              .until(() -> send("GET", "/v1/kv/" + key, ""), RecordingWriter::isAnswer);
       if (found.statusCode() != 200 || !found.body().equals(value)) {
         missing.put(key, found.statusCode() + " " + found.body());
       }

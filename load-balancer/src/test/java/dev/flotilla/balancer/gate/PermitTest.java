@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-final class PassTest {
+final class PermitTest {
   private static final int MEGABYTE = 1 << 20;
 
   private final Gate gate =
@@ -21,18 +21,18 @@ final class PassTest {
 
   /** A read of many pages goes on for a moment after its caller has hung up. */
   @Test
-  void aClosedPassReservesNoMemory() {
-    Pass pass = gate.enter(gate.connect("somebody"));
-    assertThat(reserve(pass)).isCompletedWithValue(true);
+  void aClosedPermitReservesNoMemory() {
+    Permit permit = gate.enter(gate.connect("somebody"));
+    assertThat(reserve(permit)).isCompletedWithValue(true);
 
-    pass.close();
+    permit.close();
 
-    assertThat(reserve(pass)).isCompletedWithValue(false);
+    assertThat(reserve(permit)).isCompletedWithValue(false);
     assertThat(gate.memoryBytes()).isZero();
   }
 
-  private static CompletableFuture<Boolean> reserve(Pass pass) {
-    return pass.reserve(MEGABYTE, TimeUnit.SECONDS.toNanos(5));
+  private static CompletableFuture<Boolean> reserve(Permit permit) {
+    return permit.reserve(MEGABYTE, TimeUnit.SECONDS.toNanos(5));
   }
 
   @Test
