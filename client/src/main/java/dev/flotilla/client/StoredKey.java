@@ -6,7 +6,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A key found by a scan. */
+/**
+ * A key found by a scan.
+ *
+ * {@snippet :
+ * for (StoredKey key : client.scan("user:").toList()) {
+ *   System.out.println(key.text() + " has " + key.valueBytes() + " bytes");
+ * }
+ * }
+ */
 public final class StoredKey {
   private final KvAnswer.Key key;
 
@@ -14,22 +22,46 @@ public final class StoredKey {
     this.key = key;
   }
 
-  /** The key as UTF-8 text. */
+  /**
+   * The key as UTF-8 text.
+   *
+   * {@snippet :
+   * List<String> names = client.scan("user:").map(StoredKey::text).toList();
+   * }
+   */
   public String text() {
     return key.name().toString(StandardCharsets.UTF_8);
   }
 
-  /** A copy of the key's bytes. */
+  /**
+   * A copy of the key's bytes.
+   *
+   * {@snippet :
+   * List<byte[]> names = client.scan("user:").map(StoredKey::bytes).toList();
+   * }
+   */
   public byte[] bytes() {
     return key.name().toByteArray();
   }
 
-  /** Grows with every write of the key. */
+  /**
+   * Grows with every write of the key.
+   *
+   * {@snippet :
+   * List<Long> revisions = client.scan("user:").map(StoredKey::revision).toList();
+   * }
+   */
   public long revision() {
     return key.revision();
   }
 
-  /** Size of the value in bytes. */
+  /**
+   * Size of the value in bytes.
+   *
+   * {@snippet :
+   * long total = client.scan("user:").mapToLong(StoredKey::valueBytes).sum();
+   * }
+   */
   public long valueBytes() {
     return key.sizeBytes();
   }
@@ -37,12 +69,23 @@ public final class StoredKey {
   /**
    * The value; empty unless the scan used {@link Request.Scan#withValues}, or above 64 KiB: read it
    * with {@link FlotillaClient#get}.
+   *
+   * {@snippet :
+   * StoredKey key = client.scan(Request.scan("user:").withValues()).findFirst().orElseThrow();
+   * Optional<byte[]> value = key.value();
+   * }
    */
   public Optional<byte[]> value() {
     return Optional.ofNullable(key.value()).map(ByteString::toByteArray);
   }
 
-  /** Expiry time on the cluster's clock; empty = never. */
+  /**
+   * Expiry time on the cluster's clock; empty = never.
+   *
+   * {@snippet :
+   * long expiring = client.scan("session:").filter(key -> key.expiresAt().isPresent()).count();
+   * }
+   */
   public Optional<Instant> expiresAt() {
     return key.expiresAtMillis() == 0
         ? Optional.empty()

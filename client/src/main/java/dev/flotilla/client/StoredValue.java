@@ -6,7 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The value of a key at the time of the call. */
+/**
+ * The value of a key at the time of the call.
+ *
+ * {@snippet :
+ * StoredValue value = client.get("user:1").orElseThrow();
+ * System.out.println(value.text() + " at revision " + value.revision());
+ * }
+ */
 public final class StoredValue {
   private final ByteString bytes;
   private final long revision;
@@ -30,12 +37,24 @@ public final class StoredValue {
     this.millisLeft = millisLeft;
   }
 
-  /** The value as UTF-8 text. */
+  /**
+   * The value as UTF-8 text.
+   *
+   * {@snippet :
+   * String name = client.get("user:1").orElseThrow().text();
+   * }
+   */
   public String text() {
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  /** A copy of the value's bytes. */
+  /**
+   * A copy of the value's bytes.
+   *
+   * {@snippet :
+   * byte[] image = client.get("avatar:1").orElseThrow().bytes();
+   * }
+   */
   public byte[] bytes() {
     return bytes.toByteArray();
   }
@@ -43,12 +62,22 @@ public final class StoredValue {
   /**
    * Grows with every write of the key, deletes included; for {@link Request.Put#ifRevision}, and as
    * a fencing token.
+   *
+   * {@snippet :
+   * long revision = client.get("user:1").orElseThrow().revision();
+   * }
    */
   public long revision() {
     return revision;
   }
 
-  /** Remaining time to live at the time of the read; empty = no expiry. */
+  /**
+   * Remaining time to live at the time of the read; empty = no expiry.
+   *
+   * {@snippet :
+   * Optional<Duration> left = client.get("session:1").orElseThrow().timeToLive();
+   * }
+   */
   public Optional<Duration> timeToLive() {
     return millisLeft < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millisLeft));
   }
