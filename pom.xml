@@ -539,9 +539,8 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <fork>true</fork>
               <compilerArgs>
-                <!-- The compiler runs for seconds: optimising it costs more than it saves. -->
+                <!-- Under an older Java, Maven forks the compiler. It runs for seconds: optimising it costs more than it saves. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
                 <!-- Warnings about sun.misc.Signal cannot be switched off, and the JDK has no other way to handle signals. -->
@@ -616,7 +615,8 @@
                 <id>default-testCompile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne ${errorprone.args} -Xep:NullAway:OFF</arg>
+                    <!-- Only the checks that fail the build: the advisory ones take most of the time. -->
+                    <arg>-Xplugin:ErrorProne ${errorprone.args} -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
