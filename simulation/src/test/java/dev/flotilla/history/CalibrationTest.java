@@ -100,7 +100,9 @@ class CalibrationTest {
             put1().ok(10, 20, get(), absent())),
         row(
             "revisions skip what other keys of the slot took",
-            HistoryBuilder.nothing().ok(0, 10, put("a"), created(3)).ok(20, 30, put("b"), replaced(17))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, put("a"), created(3))
+                .ok(20, 30, put("b"), replaced(17))),
         row(
             "overlapping writes in the order of their revisions",
             HistoryBuilder.nothing()
@@ -118,7 +120,9 @@ class CalibrationTest {
             put1().ok(20, 40, swap(1, "b"), replaced(2)).ok(20, 40, swap(1, "c"), failed(2))),
         row(
             "create, and create again fails",
-            HistoryBuilder.nothing().ok(0, 10, create("a"), created(1)).ok(20, 30, create("b"), failed(1))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, create("a"), created(1))
+                .ok(20, 30, create("b"), failed(1))),
         row(
             "update needs something",
             HistoryBuilder.nothing()
@@ -128,7 +132,9 @@ class CalibrationTest {
         row(
             "a delete and then absence",
             put1().ok(20, 30, delete(), replaced(2)).ok(40, 50, get(), absent())),
-        row("a delete of nothing has no revision", HistoryBuilder.nothing().ok(0, 10, delete(), created(0))),
+        row(
+            "a delete of nothing has no revision",
+            HistoryBuilder.nothing().ok(0, 10, delete(), created(0))),
         row(
             "a key created again after its delete",
             put1().ok(20, 30, delete(), replaced(2)).ok(40, 50, create("b"), created(3))),
@@ -237,7 +243,9 @@ class CalibrationTest {
                 .ok(50, 60, get(), found("a", 1))),
         row(
             "a read sees the future",
-            HistoryBuilder.nothing().ok(0, 10, get(), found("a", 1)).ok(20, 30, put("a"), created(1))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, get(), found("a", 1))
+                .ok(20, 30, put("a"), created(1))),
         row(
             "a refused write is there",
             put1().refused(20, 30, put("b")).ok(40, 50, get(), found("b", 2))),
@@ -249,20 +257,28 @@ class CalibrationTest {
             put1().ok(20, 30, swap(1, "b"), replaced(2)).ok(40, 50, swap(1, "c"), replaced(3))),
         row(
             "two creates both win",
-            HistoryBuilder.nothing().ok(0, 10, create("a"), created(1)).ok(0, 10, create("b"), created(2))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, create("a"), created(1))
+                .ok(0, 10, create("b"), created(2))),
         row(
             "a compare-and-set fails although nothing else happened",
             put1().ok(20, 30, swap(1, "b"), failed(1))),
-        row("a create fails on an absent key", HistoryBuilder.nothing().ok(0, 10, create("a"), failed(0))),
+        row(
+            "a create fails on an absent key",
+            HistoryBuilder.nothing().ok(0, 10, create("a"), failed(0))),
         row(
             "a failed condition shows a revision that was over",
             put1().ok(20, 30, put("b"), replaced(2)).ok(40, 50, swap(7, "c"), failed(1))),
         row(
             "revisions against the order of time",
-            HistoryBuilder.nothing().ok(0, 10, put("a"), created(5)).ok(20, 30, put("b"), replaced(4))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, put("a"), created(5))
+                .ok(20, 30, put("b"), replaced(4))),
         row(
             "one revision twice",
-            HistoryBuilder.nothing().ok(0, 10, put("a"), created(5)).ok(20, 30, put("b"), replaced(5))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, put("a"), created(5))
+                .ok(20, 30, put("b"), replaced(5))),
         row("a read shows a value under another revision", put1().ok(20, 30, get(), found("a", 2))),
         row(
             "two reads show one value under two revisions",
@@ -290,7 +306,9 @@ class CalibrationTest {
             "a deleted key is back",
             put1().ok(20, 30, delete(), replaced(2)).ok(40, 50, get(), found("a", 1))),
         row("a delete of something that finds nothing", put1().ok(20, 30, delete(), created(0))),
-        row("a delete finds what was never there", HistoryBuilder.nothing().ok(0, 10, delete(), replaced(1))),
+        row(
+            "a delete finds what was never there",
+            HistoryBuilder.nothing().ok(0, 10, delete(), replaced(1))),
         row(
             "revisions start again after a delete",
             HistoryBuilder.nothing()
@@ -326,7 +344,9 @@ class CalibrationTest {
                 .ok(30, 40, members(), listed())),
         row(
             "a set shows an element twice",
-            HistoryBuilder.nothing().ok(0, 10, add("a"), done()).ok(20, 30, members(), listed("a", "a"))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, add("a"), done())
+                .ok(20, 30, members(), listed("a", "a"))),
         row(
             "two readers of a set disagree on the order of two adds",
             HistoryBuilder.nothing()
@@ -336,7 +356,9 @@ class CalibrationTest {
                 .ok(10, 20, members(), listed("b"))),
         row(
             "a list has an element twice",
-            HistoryBuilder.nothing().ok(0, 10, append("a"), done()).ok(20, 30, elements(), listed("a", "a"))),
+            HistoryBuilder.nothing()
+                .ok(0, 10, append("a"), done())
+                .ok(20, 30, elements(), listed("a", "a"))),
         row(
             "a list is not in the order of time",
             HistoryBuilder.nothing()

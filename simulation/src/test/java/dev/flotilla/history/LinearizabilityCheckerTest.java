@@ -47,7 +47,8 @@ class LinearizabilityCheckerTest {
       operations.add(
           new Operation(i, i, key, new Action.Add("x" + i), 0, Operation.NEVER, Completion.OPEN));
     }
-    Answer impossible = HistoryBuilder.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");
+    Answer impossible =
+        HistoryBuilder.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");
     operations.add(
         new Operation(30, 30, key, new Action.Members(), 10, 20, new Completion.Ok(impossible)));
     return operations;
@@ -104,7 +105,8 @@ class LinearizabilityCheckerTest {
     assertThatThrownBy(() -> new History(List.of(first, second)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("two things at once");
-    HistoryBuilder twice = HistoryBuilder.nothing().open(0, put("a")).ok(5, 6, put("a"), created(1));
+    HistoryBuilder twice =
+        HistoryBuilder.nothing().open(0, put("a")).ok(5, 6, put("a"), created(1));
     assertThatThrownBy(twice::history)
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("twice");

@@ -42,15 +42,15 @@ class TwoJvmsTest {
                 Integer.toString(SEEDS))
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
-    String printed = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(other.waitFor()).as(printed).isZero();
-
-    List<String> there = printed.lines().filter(line -> line.startsWith("seed ")).toList();
     List<String> here =
         LongStream.range(FIRST, FIRST + SEEDS)
             .mapToObj(seed ->
                 "seed %d trace %016x".formatted(seed, Simulation.run(seed, profile).traceHash()))
             .toList();
+    String printed = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(other.waitFor()).as(printed).isZero();
+
+    List<String> there = printed.lines().filter(line -> line.startsWith("seed ")).toList();
     assertThat(there).isEqualTo(here);
   }
 }

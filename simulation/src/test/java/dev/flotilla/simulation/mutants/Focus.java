@@ -21,8 +21,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * Where to look for a mutant. The swarm finds most of them; what needs a rare coincidence is looked
- * for in small clusters that get the relevant faults much more often. Whatever a focus does,
- * the swarm may do too, only more seldom.
+ * for in small clusters that get the relevant faults much more often. Whatever a focus does, the
+ * swarm may do too, only more seldom.
  */
 enum Focus {
   /** Everything, as drawn. */

@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -49,6 +51,12 @@ final class Hunt {
 
   /** A run that some mutant was looked for in. */
   record Run(Focus focus, long seed) implements Comparable<Run> {
+    /** The control experiment: the violation in the unmutated code, if there is one. */
+    Optional<String> control() {
+      return Optional.ofNullable(new InnerSeedRun().run(seed, focus.name()).violation())
+          .map(violation -> this + ": " + violation);
+    }
+
     @Override
     public int compareTo(Run other) {
       int byFocus = focus.compareTo(other.focus);
@@ -85,6 +93,20 @@ final class Hunt {
   /** For each mutant so far, all runs up to the one that caught it. */
   SortedSet<Run> runs() {
     return Collections.unmodifiableSortedSet(runs);
+  }
+
+  /** For every mutant, all runs up to the one that is known to catch it. */
+  List<Run> knownRuns() {
+    return Mutants.all().stream()
+        .flatMap(mutant ->
+            LongStream.rangeClosed(1, knownSeed(mutant))
+                .mapToObj(seed -> new Run(mutant.focus(), seed)))
+        .distinct()
+        .toList();
+  }
+
+  private int knownSeed(Mutant mutant) {
+    return Math.min(mutant.seeds(), Integer.parseInt(knownSeeds.getProperty(mutant.name(), "1")));
   }
 
   /** Compiles the mutant; fails loudly when the code it breaks is no longer there. */
@@ -125,9 +147,8 @@ final class Hunt {
    * before comes first. Several starts measure how hard it is to find, and get no such help.
    */
   private int[] order(Mutant mutant, int starts) {
-    int known = starts > 1 ? 1 : Integer.parseInt(knownSeeds.getProperty(mutant.name(), "1"));
-    return IntStream.concat(
-            IntStream.of(Math.min(known, mutant.seeds())), IntStream.rangeClosed(1, mutant.seeds()))
+    int known = starts > 1 ? 1 : knownSeed(mutant);
+    return IntStream.concat(IntStream.of(known), IntStream.rangeClosed(1, mutant.seeds()))
         .distinct()
         .toArray();
   }

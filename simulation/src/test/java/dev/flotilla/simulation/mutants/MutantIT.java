@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The simulator finds every mutant within its budget of seeds, and finds nothing in the code as it
- * is, over the same seeds. The table of who was found how soon is written to {@code
- * target/mutants.md}.
+ * is, over the same seeds ({@link MutantControlTest} runs those that are known in advance). The
+ * results are written to {@code target/mutants.md}.
  *
  * <p>{@code -Dmutants.starts=11} looks for each from so many places, far from each other, so that
  * the median means something; {@code -Dmutants.only=name,name} looks for some only.
@@ -60,11 +60,9 @@ final class MutantIT {
     }
     List<Hunt.Result> results = inParallel(hunts);
     write(results);
-    List<Callable<String>> controls = new ArrayList<>();
-    for (Hunt.Run run : hunt.runs()) {
-      controls.add(() -> control(run));
-    }
-    assertThat(inParallel(controls).stream().filter(found -> !found.isEmpty()))
+    List<Hunt.Run> controls = new ArrayList<>(hunt.runs());
+    controls.removeAll(hunt.knownRuns());
+    assertThat(controls.parallelStream().flatMap(run -> run.control().stream()))
         .as("what was found in the code as it is")
         .isEmpty();
     assertThat(results.stream().filter(Hunt.Result::survived).map(Hunt.Result::mutant))
@@ -81,11 +79,6 @@ final class MutantIT {
     return Mutants.all().stream()
         .filter(mutant -> ONLY.isEmpty() || ONLY.contains(mutant.name()))
         .toList();
-  }
-
-  private static String control(Hunt.Run run) {
-    SeedRun.Outcome outcome = new InnerSeedRun().run(run.seed(), run.focus().name());
-    return outcome.violation() == null ? "" : run + ": " + outcome.violation();
   }
 
   private static <T> List<T> inParallel(List<Callable<T>> tasks) throws Exception {
