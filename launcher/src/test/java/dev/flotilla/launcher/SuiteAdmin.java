@@ -51,7 +51,7 @@ public final class SuiteAdmin implements AutoCloseable {
     for (int i = 0; i < addresses.size(); i++) {
       NodeAnswer answer = asked.get(i).join();
       answers.put(addresses.get(i), answer);
-      if (answer instanceof NodeAnswer.Silent) {
+      if (answer instanceof NodeAnswer.Unreachable) {
         // A failed channel would also fail the first call after the node is back.
         connected.remove(addresses.get(i));
         admin.retainOnly(connected);

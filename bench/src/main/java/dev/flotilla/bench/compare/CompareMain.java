@@ -133,7 +133,8 @@ public final class CompareMain implements Callable<Integer> {
   }
 
   /** The versions of the selected, installed systems, by name. */
-  private Map<String, String> versions(BenchEnvironment environment, PrintWriter log) throws InterruptedException {
+  private Map<String, String> versions(BenchEnvironment environment, PrintWriter log)
+      throws InterruptedException {
     List<String> names = Systems.ALL.stream().map(SystemUnderTest::name).toList();
     if (!names.containsAll(only)) {
       throw new ParameterException(

@@ -2,8 +2,8 @@ package dev.flotilla.bench.compare;
 
 import dev.flotilla.bench.compare.client.Trial;
 import dev.flotilla.bench.compare.client.Trial.Measured;
-import dev.flotilla.bench.compare.server.Processes;
 import dev.flotilla.bench.compare.server.BenchEnvironment;
+import dev.flotilla.bench.compare.server.Processes;
 import dev.flotilla.bench.compare.server.Starter;
 import java.io.BufferedReader;
 import java.io.IOException;

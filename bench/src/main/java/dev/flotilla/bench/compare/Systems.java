@@ -80,7 +80,8 @@ final class Systems {
                   "ratis", "dev.flotilla.bench.compare.ratis.RatisServer", "ratis-server", 220),
               "dev.flotilla.bench.compare.ratis.RatisDrivers",
               List.of(
-                  new ClientType("one-client", "one client"), new ClientType("separate", "a client each"))),
+                  new ClientType("one-client", "one client"),
+                  new ClientType("separate", "a client each"))),
           new SystemUnderTest(
               "redis",
               "Redis, not replicated",

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Settings;
 import dev.flotilla.bench.compare.client.Trial.Work;
-import dev.flotilla.bench.compare.server.Processes;
 import dev.flotilla.bench.compare.server.BenchEnvironment;
+import dev.flotilla.bench.compare.server.Processes;
 import dev.flotilla.bench.compare.server.Starter;
 import dev.flotilla.bench.fake.InMemoryDrivers;
 import java.io.IOException;
@@ -80,7 +80,9 @@ final class SuiteTest {
   }
 
   private Suite suite(Path work) {
-    BenchEnvironment environment = new BenchEnvironment(folder, Path.of(System.getProperty("java.home")), "64m", "64m", 28_080);
+    BenchEnvironment environment =
+        new BenchEnvironment(
+            folder, Path.of(System.getProperty("java.home")), "64m", "64m", 28_080);
     return new Suite(environment, work, SHORT, List.of(2), new PrintWriter(told));
   }
 

@@ -70,7 +70,8 @@ public final class ClusterMonitor {
    * @param addresses {@code host:port} of further nodes' gRPC servers
    * @return completes normally, within the timeout
    */
-  public CompletableFuture<ClusterView> fetchView(List<GroupView> known, Collection<String> addresses) {
+  public CompletableFuture<ClusterView> fetchView(
+      List<GroupView> known, Collection<String> addresses) {
     Poll poll = new Poll(known);
     poll.query(
         Stream.concat(

@@ -36,7 +36,8 @@ public final class ValueReader {
    *
    * @param get its {@code maxValueBytes} is the size that needs no reservation
    */
-  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options, MemoryQuota quota) {
+  public CompletableFuture<KvAnswer> read(
+      KvRequest.Get get, CallOptions options, MemoryQuota quota) {
     long startNanos = ticker.nanoTime();
     return service
         .execute(get, options)
@@ -73,7 +74,8 @@ public final class ValueReader {
     /** Repeats until the value fits: it may have grown since its size was read. */
     CompletableFuture<KvAnswer> enlarge(Found seen) {
       long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
-      return quota.reserve(seen.valueBytes() - reservedBytes, leftNanos)
+      return quota
+          .reserve(seen.valueBytes() - reservedBytes, leftNanos)
           .thenCompose(reserved -> {
             if (!reserved) {
               return failed(

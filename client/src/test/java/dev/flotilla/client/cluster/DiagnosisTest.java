@@ -74,7 +74,9 @@ final class DiagnosisTest {
           NodeStatus.Builder node = nodes.get(member.node());
           answers.put(
               member.address(),
-              node == null ? new NodeAnswer.Unreachable("down") : new NodeAnswer.Answered(node.build()));
+              node == null
+                  ? new NodeAnswer.Unreachable("down")
+                  : new NodeAnswer.Answered(node.build()));
         });
     before = ClusterView.of(before, atMillis, groups, answers);
     return before.diagnosis();

@@ -159,7 +159,8 @@ final class MergingScanTest {
       groups.keys.add(ByteString.copyFromUtf8("key" + i));
     }
     KvAnswer.Keys page =
-        (KvAnswer.Keys) new MergingScan(groups, () -> 0).page(scan(1_000), CallOptions.DEFAULT).join();
+        (KvAnswer.Keys)
+            new MergingScan(groups, () -> 0).page(scan(1_000), CallOptions.DEFAULT).join();
     assertThat(page.keys()).hasSize(1_000);
     assertThat(groups.scans).isEqualTo(3);
   }

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write-back cache: unwritten and recently used records in a circular buffer. It consists of a few
- * arrays without references, so that the garbage collector has nothing to trace and replaced
+ * A write-back cache: unwritten and recently used records in a circular buffer. It consists of a
+ * few arrays without references, so that the garbage collector has nothing to trace and replaced
  * records leave no garbage.
  *
  * <pre>
@@ -230,7 +230,8 @@ final class WriteBackCache {
 
   /**
    * Iterates over all unwritten records, and some written ones, from a key on in the order of the
-   * keys. Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change meanwhile.
+   * keys. Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change
+   * meanwhile.
    */
   Iterator<Map.Entry<byte[], byte[]>> unwrittenFrom(byte[] from) {
     return new InOrder(from);

@@ -82,7 +82,7 @@ public final class WriteBackEngine implements KvEngine {
       releaseIfWritten();
       if (backgroundWrite == null) {
         startBackgroundWrite(); // a few unwritten records must not prevent reads from being cached
-                                // reads
+        // reads
       }
     }
   }

@@ -135,7 +135,8 @@ final class WriteBackCacheTest {
     }
     Collections.shuffle(numbers, new Random(3));
     for (int number : numbers) {
-      cache.put(bytes("the same beginning %02d".formatted(number)), bytes(Integer.toString(number)));
+      cache.put(
+          bytes("the same beginning %02d".formatted(number)), bytes(Integer.toString(number)));
     }
     assertThat(played(cache.freeze())).isEqualTo(expected);
   }
@@ -145,7 +146,8 @@ final class WriteBackCacheTest {
     cache.put(new byte[] {(byte) 0x80, 0, 0, 0, 0, 1}, bytes(""));
     cache.put(new byte[] {0x7F, 0, 0, 0, 0, 1}, bytes(""));
     List<Byte> firsts = new ArrayList<>();
-    cache.freeze()
+    cache
+        .freeze()
         .replay((key, value) -> {
           assertThat(value).isNotSameAs(KvEngine.ABSENT);
           firsts.add(key[0]);
@@ -201,7 +203,8 @@ final class WriteBackCacheTest {
       Map<String, byte @Nullable []> unwritten,
       Map<String, byte @Nullable []> model) {
     NavigableMap<String, byte[]> seen = new TreeMap<>();
-    cache.unwrittenFrom(bytes(from))
+    cache
+        .unwrittenFrom(bytes(from))
         .forEachRemaining(entry -> {
           String key = new String(entry.getKey(), StandardCharsets.UTF_8);
           assertThat(seen.isEmpty() || seen.lastKey().compareTo(key) < 0).isTrue();

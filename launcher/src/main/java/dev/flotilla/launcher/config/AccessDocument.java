@@ -90,7 +90,8 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
         .setRangeEnd(KeyInterval.afterPrefix(start));
   }
 
-  private static User user(UserEntry entry, Set<String> roleNames, String path, KeyLocations places) {
+  private static User user(
+      UserEntry entry, Set<String> roleNames, String path, KeyLocations places) {
     User.Builder user =
         User.newBuilder().setName(entry.name).setOperationsPerSecond(entry.operationsPerSecond);
     for (String role : entry.roles) {

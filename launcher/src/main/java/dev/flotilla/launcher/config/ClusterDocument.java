@@ -246,7 +246,8 @@ public record ClusterDocument(
    * The default {@code meta} group, on the nodes of the group with the lowest id. The choice
    * depends on ids, so that reordering the file does not move {@code meta} away from its data.
    */
-  private static Group meta(List<Group> groups, Map<String, Integer> groupIds, KeyLocations places) {
+  private static Group meta(
+      List<Group> groups, Map<String, Integer> groupIds, KeyLocations places) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {
       if (group.getKey().equals(GroupView.META)) {
         throw places.error(
@@ -308,7 +309,11 @@ public record ClusterDocument(
   }
 
   private static List<Integer> ids(
-      List<String> names, Map<String, Integer> known, String what, String path, KeyLocations places) {
+      List<String> names,
+      Map<String, Integer> known,
+      String what,
+      String path,
+      KeyLocations places) {
     List<Integer> ids = new ArrayList<>();
     for (String name : names) {
       Integer id = known.get(name);

@@ -40,7 +40,9 @@ final class FileImport {
   /**
    * @param keepsExisting whether keys that exist are left as they are
    */
-  FileImport(Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll, boolean keepsExisting) {
+  FileImport(
+      Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll,
+      boolean keepsExisting) {
     this.executeAll = executeAll;
     this.keepsExisting = keepsExisting;
   }

@@ -104,7 +104,8 @@ public final class StartCommand implements Callable<Integer> {
     LocalLayout layout = up.layout();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
     Path log = directory.path().resolve("logs").resolve(OUTPUT);
-    Optional<RunningLauncher> running = RunningLauncher.find(directory.path(), dependencies.locks());
+    Optional<RunningLauncher> running =
+        RunningLauncher.find(directory.path(), dependencies.locks());
     ClusterFile file =
         running.isPresent() ? alreadyRunning(running.get()) : start(layout, directory, log);
     long millis = (dependencies.poller().nanoTime() - startNanos) / 1_000_000;
@@ -139,7 +140,9 @@ public final class StartCommand implements Callable<Integer> {
           "Stop it first: flotilla stop" + clusterOption.argument());
     }
     String balancer = launcher.file().balancer().http();
-    if (!dependencies.poller().until(() -> HttpProbe.isReady(balancer), RUNNING_TIMEOUT, POLL_MILLIS)) {
+    if (!dependencies
+        .poller()
+        .until(() -> HttpProbe.isReady(balancer), RUNNING_TIMEOUT, POLL_MILLIS)) {
       throw CommandFailure.noQuorum(
           "The cluster runs (pid " + launcher.pid() + "), but not every group has a leader.",
           "See: flotilla status" + clusterOption.argument());

@@ -279,7 +279,9 @@ public final class UpCommand implements Callable<Integer> {
     } else if (!signals.isRequested()) {
       throw CommandFailure.noQuorum(
           "Not ready after %d s: %s."
-              .formatted(Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(), found.notReadyReason()),
+              .formatted(
+                  Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(),
+                  found.notReadyReason()),
           "The machine may be too busy for so many nodes. The logs are in "
               + config.logDirectory()
               + ".");

@@ -250,7 +250,9 @@ class InitCommandTest {
 
   private String leaderOfG1() {
     try (ClusterConnection cluster = new ClusterConnection(config, Duration.ofSeconds(5), false)) {
-      return Objects.requireNonNull(cluster.fetchView().group(1).orElseThrow().leader()).node().name();
+      return Objects.requireNonNull(cluster.fetchView().group(1).orElseThrow().leader())
+          .node()
+          .name();
     }
   }
 

@@ -112,7 +112,9 @@ class CertCommandTest {
         .containsPattern("admin .*valid");
   }
 
-  /** An attacker who stole the key of a renewed certificate could use it for the rest of its year. */
+  /**
+   * An attacker who stole the key of a renewed certificate could use it for the rest of its year.
+   */
   @Test
   void aRenewedCertificateIsRevokedWithItsSuccessor() throws Exception {
     run(ExitCode.DONE, "create");

@@ -169,7 +169,7 @@ class DamageIT {
     cluster.awaitHealthy();
     String hash = cluster.awaitEqualHashes().get("g1");
     if (!refused) {
-      did.addAll(log.deeds());
+      did.addAll(log.actions());
     }
     return new DamageTable.Line(
         damage.text(),

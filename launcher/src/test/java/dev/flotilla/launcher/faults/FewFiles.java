@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The leader and the balancer may open no more than 200 files, and idle clients take what is left. */
+/**
+ * The leader and the balancer may open no more than 200 files, and idle clients take what is left.
+ */
 final class FewFiles implements FaultCase {
   private static final int LIMIT = 200;
   private static final int IDLE_CLIENTS = 150;

@@ -57,7 +57,8 @@ final class HistoryClient {
     while (running.get()) {
       long startNanos = System.nanoTime();
       boolean known = one();
-      long pause = known ? PACE_NANOS - (System.nanoTime() - startNanos) : PAUSE_AFTER_FAILURE_NANOS;
+      long pause =
+          known ? PACE_NANOS - (System.nanoTime() - startNanos) : PAUSE_AFTER_FAILURE_NANOS;
       if (pause > 0) {
         LockSupport.parkNanos(pause);
       }

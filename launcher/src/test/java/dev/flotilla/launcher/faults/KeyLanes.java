@@ -27,7 +27,9 @@ final class KeyLanes {
 
   synchronized String key(int lane) {
     String key = current.get(lane);
-    if (key == null || recorder.remainingCapacity(key) < ROOM_LEFT || open.getOrDefault(key, 0) > MAX_OPEN) {
+    if (key == null
+        || recorder.remainingCapacity(key) < ROOM_LEFT
+        || open.getOrDefault(key, 0) > MAX_OPEN) {
       key = prefix + lane + "-" + used.size();
       used.add(key);
       current.put(lane, key);

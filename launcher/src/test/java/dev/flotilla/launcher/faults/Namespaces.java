@@ -78,7 +78,17 @@ final class Namespaces implements ClusterNetwork {
     HostTools.run("ip", "-n", hub, "link", "set", BRIDGE, "up");
     // Where clients and balancers are.
     HostTools.run(
-        "ip", "link", "add", hostInterface(owner), "type", "veth", "peer", "name", UPLINK, "netns", hub);
+        "ip",
+        "link",
+        "add",
+        hostInterface(owner),
+        "type",
+        "veth",
+        "peer",
+        "name",
+        UPLINK,
+        "netns",
+        hub);
     HostTools.run("ip", "-n", hub, "link", "set", UPLINK, "master", BRIDGE, "up");
     HostTools.run("ip", "addr", "add", subnet + "254/24", "dev", hostInterface(owner));
     HostTools.run("ip", "link", "set", hostInterface(owner), "up");

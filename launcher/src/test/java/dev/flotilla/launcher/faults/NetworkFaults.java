@@ -101,7 +101,11 @@ final class NetworkFaults {
       }
       // The old leader notices, though nobody can tell it.
       Awaitility.await("n" + victim + ", which is cut off, does not lead any more")
-          .until(() -> cluster.replica(victim).filter(replica -> replica.getRole() != Role.ROLE_LEADER).isPresent());
+          .until(() ->
+              cluster
+                  .replica(victim)
+                  .filter(replica -> replica.getRole() != Role.ROLE_LEADER)
+                  .isPresent());
       return seen + outcome + "; " + DirectNodeCheck.refuses(cluster, victim);
     }
 

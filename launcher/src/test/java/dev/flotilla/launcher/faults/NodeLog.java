@@ -87,7 +87,10 @@ final class NodeLog {
     addIfLogged(actions, text, "restored from the other copy", "copied the good copy");
     addIfLogged(actions, text, "is set aside in", "set its state aside");
     addIfLogged(
-        actions, text, "snapshot .*deleted|snapshot is damaged and not used", "dropped the snapshot");
+        actions,
+        text,
+        "snapshot .*deleted|snapshot is damaged and not used",
+        "dropped the snapshot");
     addIfLogged(actions, text, "rejoins its group|groups \\[1] rejoin", "became a new replica");
     addIfLogged(actions, text, "g1: LEARNER in term", "learned until it was promoted");
     addIfLogged(actions, text, "installed|INSTALL", "took a snapshot of a peer");

@@ -167,9 +167,7 @@ final class AccessApi {
           HttpProblem problem = error == null ? null : problem(error);
           gate.audit()
               .admin(
-                  request.caller(),
-                  "access " + text,
-                  problem == null ? "done" : problem.detail());
+                  request.caller(), "access " + text, problem == null ? "done" : problem.detail());
           if (problem != null) {
             throw problem;
           }

@@ -58,7 +58,10 @@ final class BatchApi {
 
   /** A started operation. */
   private record Running(
-      KvRequest operation, CallOptions options, Permit permit, CompletableFuture<KvAnswer> answer) {}
+      KvRequest operation,
+      CallOptions options,
+      Permit permit,
+      CompletableFuture<KvAnswer> answer) {}
 
   private void run(Permit batch, List<KvRequest> operations, CallOptions options, OutputStream out)
       throws IOException {
@@ -72,7 +75,9 @@ final class BatchApi {
           KvRequest operation = operations.get(started);
           int max = operation instanceof KvRequest.Get ? maxReads : MAX_RUNNING;
           Permit permit =
-              running.isEmpty() ? batch.sequentialChild() : running.size() < max ? batch.tryConcurrentChild() : null;
+              running.isEmpty()
+                  ? batch.sequentialChild()
+                  : running.size() < max ? batch.tryConcurrentChild() : null;
           if (permit == null) {
             break; // continue after an operation completes
           }

@@ -90,7 +90,8 @@ final class OperatorApi {
     requireAudit(calls.gate);
     String name =
         JsonBody.strings(request.body(), Set.of("group"), Set.of()).getOrDefault("group", "");
-    ClusterView cluster = KvCalls.await(operator.monitor().fetchView(calls.service.groups(), List.of()));
+    ClusterView cluster =
+        KvCalls.await(operator.monitor().fetchView(calls.service.groups(), List.of()));
     ClusterView.Group group =
         cluster.groups().stream()
             .filter(view -> view.name().equals(name))

@@ -33,8 +33,8 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits every gRPC call at the gate. While the call runs, its {@link Permit} is in the gRPC context.
- * A call over the limits fails with {@code RESOURCE_EXHAUSTED} and etcd's error text.
+ * Admits every gRPC call at the gate. While the call runs, its {@link Permit} is in the gRPC
+ * context. A call over the limits fails with {@code RESOURCE_EXHAUSTED} and etcd's error text.
  */
 public final class Admission implements ServerInterceptor {
   /** The permit of the current call. The interceptor closes it. */

@@ -62,7 +62,8 @@ record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader)
 
   /** Waits for memory for a part of the answer. Completes with an error when there is none. */
   CompletableFuture<@Nullable Void> reserve(int bytes) {
-    return permit.reserve(bytes, Math.min(leftNanos(), MEMORY_WAIT_NANOS))
+    return permit
+        .reserve(bytes, Math.min(leftNanos(), MEMORY_WAIT_NANOS))
         .thenApply(reserved -> {
           if (!reserved) {
             throw EtcdErrors.tooManyRequests();

@@ -27,7 +27,8 @@ final class EtcdLock extends LockGrpc.LockImplBase {
         ByteString.EMPTY,
         request.getLease(),
         "mutex: session is expired",
-        acquired -> LockResponse.newBuilder().setHeader(acquired.header()).setKey(acquired.key()).build());
+        acquired ->
+            LockResponse.newBuilder().setHeader(acquired.header()).setKey(acquired.key()).build());
   }
 
   /** Succeeds even if the key no longer exists. */

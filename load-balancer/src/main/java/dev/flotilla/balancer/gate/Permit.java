@@ -3,9 +3,9 @@ package dev.flotilla.balancer.gate;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.range.KeyInterval;
 import java.util.concurrent.CompletableFuture;
@@ -62,8 +62,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Moves this permit from the operation limit to the limit for long-lived calls, such as watches and
-   * lock waits.
+   * Moves this permit from the operation limit to the limit for long-lived calls, such as watches
+   * and lock waits.
    *
    * @return false when too many calls wait; the permit then still counts as an operation
    */
@@ -121,7 +121,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /** Lists keys. The answer is {@link KvAnswer.Keys}, or a failure. */
-  public CompletableFuture<KvAnswer> list(MergingScan walk, KvRequest.Scan scan, CallOptions options) {
+  public CompletableFuture<KvAnswer> list(
+      MergingScan walk, KvRequest.Scan scan, CallOptions options) {
     KvAnswer.Failed refused = decide(scan);
     return refused == null ? walk.page(scan, options) : CompletableFuture.completedFuture(refused);
   }
@@ -195,8 +196,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Throttles a batch's next large value. The first MiB of a batch never waits. Call it on the permit
-   * of the batch, from its own thread.
+   * Throttles a batch's next large value. The first MiB of a batch never waits. Call it on the
+   * permit of the batch, from its own thread.
    */
   public void throttleBulk(int bytes) throws InterruptedException {
     bulkBytes += bytes;

@@ -36,8 +36,7 @@ public final class HttpProblem extends RuntimeException {
 
   /** Refused before it was sent to a group. It had no effect, and a retry fails too. */
   public static HttpProblem refused(int status, String code, String detail) {
-    return new HttpProblem(
-        status, code, OutcomeCode.NOT_APPLIED, false, ResponseMeta.NONE, detail);
+    return new HttpProblem(status, code, OutcomeCode.NOT_APPLIED, false, ResponseMeta.NONE, detail);
   }
 
   public static HttpProblem badRequest(String detail) {

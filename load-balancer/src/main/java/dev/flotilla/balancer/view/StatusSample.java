@@ -12,7 +12,8 @@ import java.util.List;
  * @param lost names of groups that took no writes
  * @param endangered names of groups that took writes but had warnings
  */
-public record StatusSample(long atMillis, Traffic traffic, List<String> lost, List<String> endangered) {
+public record StatusSample(
+    long atMillis, Traffic traffic, List<String> lost, List<String> endangered) {
 
   public StatusSample {
     lost = List.copyOf(lost);

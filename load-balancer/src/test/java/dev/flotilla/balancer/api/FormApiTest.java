@@ -272,7 +272,8 @@ final class FormApiTest {
     FakeKv slow = new FakeKv(1);
     slow.hold();
     WebServer server =
-        TestApi.start(slow, TestApi.LIMITS, new FakeOperator(slow).services(), Duration.ofMillis(50));
+        TestApi.start(
+            slow, TestApi.LIMITS, new FakeOperator(slow).services(), Duration.ofMillis(50));
     try (Socket caller = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       String body = "key=k&request=SET%7Ck%7Cv";
       String request =

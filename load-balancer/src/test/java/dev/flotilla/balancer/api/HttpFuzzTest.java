@@ -125,7 +125,7 @@ final class HttpFuzzTest {
       connection.send(Arrays.copyOfRange(input, half, input.length));
       connection.endInput();
       for (int second = 0; second < 30 && connection.isOpen(); second++) {
-        connection.permit(1);
+        connection.pass(1);
       }
       assertThat(connection.isOpen()).isFalse();
       assertThat(GATE.memoryBytes()).isZero();

@@ -108,8 +108,7 @@ final class KvApiTest {
             "", "?touch=soon", "?touch=1s&ttl=1s", "?touch=1s&add=1", "?touch=1s&include=key")) {
       assertThat(API.call("POST", "/v1/kv/k" + query, "").statusCode()).as(query).isEqualTo(400);
     }
-    assertThat(API.call("POST", "/v1/kv/k?add=1", "", "If-Match", "*").statusCode())
-        .isEqualTo(400);
+    assertThat(API.call("POST", "/v1/kv/k?add=1", "", "If-Match", "*").statusCode()).isEqualTo(400);
     assertThat(KV.seen).isEmpty();
   }
 
@@ -210,9 +209,7 @@ final class KvApiTest {
   void noCacheKeepsWhatWasRead() {
     API.call("PUT", "/v1/kv/k", "v");
     for (String path : List.of("/v1/kv/k", "/v1/kv/absent", "/v1/kv", "/readyz", "/nowhere")) {
-      assertThat(header(API.call("GET", path, ""), "Cache-Control"))
-          .as(path)
-          .isEqualTo("no-store");
+      assertThat(header(API.call("GET", path, ""), "Cache-Control")).as(path).isEqualTo("no-store");
     }
     String etag = header(API.call("HEAD", "/v1/kv/k", ""), "ETag");
     HttpResponse<String> unchanged = API.call("GET", "/v1/kv/k", "", "If-None-Match", etag);
@@ -240,8 +237,7 @@ final class KvApiTest {
     assertThat(API.call("DELETE", "/v1/kv/k", "", "If-Match", header(second, "ETag")).statusCode())
         .isEqualTo(204);
     assertThat(API.call("PUT", "/v1/kv/k", "4", "If-Match", "*").statusCode()).isEqualTo(412);
-    assertThat(API.call("PUT", "/v1/kv/k", "4", "If-Match", "\"abc\"").statusCode())
-        .isEqualTo(412);
+    assertThat(API.call("PUT", "/v1/kv/k", "4", "If-Match", "\"abc\"").statusCode()).isEqualTo(412);
   }
 
   @Test

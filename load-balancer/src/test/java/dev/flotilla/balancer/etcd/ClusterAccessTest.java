@@ -63,11 +63,11 @@ final class ClusterAccessTest {
   void aReplicaWithoutALeaderCannotOpenTheClusterToEverybody() {
     keyspace.trouble(LocalKeyspace.Trouble.NO_LEADER);
     try (ClusterAccess late = new ClusterAccess(meta(3))) {
-      world.permit(Duration.ofSeconds(5).toNanos());
+      world.pass(Duration.ofSeconds(5).toNanos());
       assertThat(late.current().isKnown()).isFalse();
 
       keyspace.trouble(LocalKeyspace.Trouble.NONE);
-      world.permit(Duration.ofSeconds(5).toNanos());
+      world.pass(Duration.ofSeconds(5).toNanos());
       assertThat(late.current().isOpen()).isTrue();
     }
   }

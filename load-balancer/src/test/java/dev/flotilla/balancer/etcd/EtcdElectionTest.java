@@ -71,7 +71,7 @@ final class EtcdElectionTest {
     elections.resign(ResignRequest.newBuilder().setLeader(first).build());
     LeaderKey next = second.next().getLeader();
     proclaim(next, "b2");
-    etcd.keyspace.permit(20_000);
+    etcd.keyspace.pass(20_000);
     elections.campaign(campaign(1, "c"));
 
     for (int i = 0; i < 50; i++) {

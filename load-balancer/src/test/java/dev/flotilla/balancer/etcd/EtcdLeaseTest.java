@@ -58,7 +58,7 @@ final class EtcdLeaseTest {
       ByteString key = ByteString.copyFromUtf8("k" + i);
       etcd.kv.put(PutRequest.newBuilder().setKey(key).setLease(lease).build());
     }
-    etcd.keyspace.permit(10_000);
+    etcd.keyspace.pass(10_000);
 
     LeaseTimeToLiveResponse found = describe(lease);
 
@@ -135,16 +135,16 @@ final class EtcdLeaseTest {
     etcd.keyspace.trouble(Trouble.OVERLOADED);
     CompletableFuture<?> first = renewals.renew(1);
     CompletableFuture<?> second = renewals.renew(2);
-    world.permit(500_000_000L);
+    world.pass(500_000_000L);
     assertThat(first).isNotDone();
     etcd.keyspace.trouble(Trouble.NONE);
-    world.permit(100_000_000L);
+    world.pass(100_000_000L);
     assertThat(first).isCompleted();
     assertThat(second).isCompleted();
 
     etcd.keyspace.trouble(Trouble.OVERLOADED);
     CompletableFuture<?> third = renewals.renew(3);
-    world.permit(2_000_000_000L);
+    world.pass(2_000_000_000L);
     assertThat(third).isCompletedExceptionally();
   }
 

@@ -126,7 +126,7 @@ final class EtcdLockTest {
   void aLeaseThatEndsWhileWaitingDoesNotGetTheLock() {
     Received<LockRequest, LockResponse> second = askForLockHeldByAnother(1_000, 10);
 
-    etcd.keyspace.permit(20_000);
+    etcd.keyspace.pass(20_000);
 
     assertThat(second.end().getCode()).isEqualTo(Status.Code.UNKNOWN);
     assertThat(second.end().getDescription()).isEqualTo("mutex: session is expired");
@@ -137,7 +137,7 @@ final class EtcdLockTest {
   void aHolderWhoseLeaseEndsGivesWay() throws InterruptedException {
     Received<LockRequest, LockResponse> second = askForLockHeldByAnother(10, 1_000);
 
-    etcd.keyspace.permit(20_000);
+    etcd.keyspace.pass(20_000);
 
     assertThat(second.next().getKey().toStringUtf8()).isEqualTo("L/2");
   }

@@ -172,7 +172,7 @@ final class EventFeedTest {
         }
         case 9 -> {
           if (random.nextInt(8) == 0 && reference.next() > compacted + 1) {
-            world.permit(SECOND); // the reference must see all
+            world.pass(SECOND); // the reference must see all
             long revision = store.state(CallOptions.DEFAULT).join().result().getRevision();
             compacted = Math.max(compacted + 1, revision - random.nextInt(10));
             if (compacted <= revision) {
@@ -196,7 +196,7 @@ final class EventFeedTest {
       one.slow = false;
       feed.resume(one);
     });
-    world.permit(10 * SECOND);
+    world.pass(10 * SECOND);
     history.addAll(reference.seen);
 
     assertThat(reference.lostBefore).isZero();
@@ -229,7 +229,7 @@ final class EventFeedTest {
     assertThat(live.lostBefore).isZero();
     assertThat(live.seen).hasSize(2);
     CompletableFuture<?> never = feed.reach(newest + 5);
-    world.permit(2 * SECOND);
+    world.pass(2 * SECOND);
     assertThat(never.isDone()).as("it does not wait for ever").isTrue();
   }
 

@@ -96,7 +96,7 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
   }
 
   /** Lets time pass, and leases end. */
-  public void permit(long millis) {
+  public void pass(long millis) {
     synchronized (this) {
       nowMillis += millis;
       while (machine.wake().isPresent() && machine.wake().get().atMillis() <= nowMillis) {

@@ -121,7 +121,7 @@ final class LockWaiterTest {
         world.runOne();
       }
       leader.call.hangUp();
-      world.permit(SECOND);
+      world.pass(SECOND);
 
       assertThat(keys()).as("after %d tasks", tasks).isEqualTo(1);
     }
@@ -141,9 +141,9 @@ final class LockWaiterTest {
         world.runOne();
       }
       keyspace.trouble(Trouble.OVERLOADED);
-      world.permit(2 * SECOND);
+      world.pass(2 * SECOND);
       keyspace.trouble(Trouble.NONE);
-      world.permit(2 * SECOND);
+      world.pass(2 * SECOND);
 
       assertThat(waiter.holds).as("after %d tasks", tasks).isTrue();
       waiter.unlock();
@@ -171,7 +171,7 @@ final class LockWaiterTest {
           }
         }
         case 5 -> keyspace.trouble(Trouble.values()[random.nextInt(4)]);
-        case 6 -> world.permit(SECOND);
+        case 6 -> world.pass(SECOND);
         default -> {
           for (int i = random.nextInt(6); i > 0; i--) {
             world.runOne();
@@ -188,11 +188,11 @@ final class LockWaiterTest {
       }
     }
     for (int served = 0; served < clients.size(); served++) {
-      world.permit(100 * SECOND);
+      world.pass(100 * SECOND);
       assertThat(clients.stream().filter(one -> one.holds)).as("somebody's turn").hasSize(1);
       clients.stream().filter(one -> one.holds).forEach(Client::unlock);
     }
-    world.permit(100 * SECOND);
+    world.pass(100 * SECOND);
     assertThat(keys()).isZero();
   }
 }

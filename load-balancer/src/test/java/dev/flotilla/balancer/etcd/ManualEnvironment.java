@@ -53,7 +53,7 @@ public final class ManualEnvironment {
   }
 
   /** Lets time pass, with all that happens meanwhile. */
-  public void permit(long nanos) {
+  public void pass(long nanos) {
     long untilNanos = nowNanos + nanos;
     run();
     while (!timers.isEmpty() && timers.element().atNanos() <= untilNanos) {

@@ -148,15 +148,15 @@ final class MetaStoreTest {
     put("users/ann", "1");
     keyspace.trouble(Trouble.NO_LEADER);
     meta.follow("users/", copies::add);
-    world.permit(SECOND);
+    world.pass(SECOND);
     assertThat(newest()).containsExactly(Map.entry("users/ann", "1"));
 
     keyspace.trouble(Trouble.OVERLOADED);
     keyspace.timeOutReads();
-    world.permit(10 * SECOND);
+    world.pass(10 * SECOND);
     keyspace.trouble(Trouble.NONE);
     put("users/ann", "2");
-    world.permit(2 * SECOND);
+    world.pass(2 * SECOND);
     assertThat(newest()).containsExactly(Map.entry("users/ann", "2"));
   }
 
@@ -177,7 +177,7 @@ final class MetaStoreTest {
             CallOptions.DEFAULT)
         .join();
 
-    world.permit(2 * SECOND);
+    world.pass(2 * SECOND);
     assertThat(newest()).containsExactly(Map.entry("users/bob", "2"));
   }
 
@@ -192,7 +192,7 @@ final class MetaStoreTest {
           }
         });
     put("users/ann", "1");
-    world.permit(2 * SECOND);
+    world.pass(2 * SECOND);
     assertThat(newest()).containsExactly(Map.entry("users/ann", "1"));
   }
 }

@@ -53,7 +53,8 @@ final class RangeCallTest {
   }
 
   private CompletableFuture<RangeResponse> readAll() {
-    return RangeCall.read(store, new EtcdCall(permit, null, false), RangeCall.prefix(PREFIX).build());
+    return RangeCall.read(
+        store, new EtcdCall(permit, null, false), RangeCall.prefix(PREFIX).build());
   }
 
   @Test

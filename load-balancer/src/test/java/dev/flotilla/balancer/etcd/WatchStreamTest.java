@@ -67,12 +67,12 @@ final class WatchStreamTest {
     FakeClient<LeaderResponse> observer = new FakeClient<>();
     Admission.context(Context.ROOT, TestGates.permit(access), null)
         .run(() -> new LeaderObserver(calls, KEY, observer));
-    world.permit(1_000_000_000L);
+    world.pass(1_000_000_000L);
     assertThat(watcher.received.getLast().getCanceled()).isFalse();
     assertThat(observer.over).isFalse();
 
     access.set(TestAccess.table());
-    world.permit(1_000_000_000L);
+    world.pass(1_000_000_000L);
 
     assertThat(watcher.received.getLast().getCancelReason()).contains("permission denied");
     assertThat(observer.over).isTrue();
@@ -95,7 +95,7 @@ final class WatchStreamTest {
     assertThat(network.replies().heldBytes()).isBetween(7L * MEGABYTE, 8L * MEGABYTE);
     for (int i = 0; i < 10; i++) {
       clients.forEach(FakeClient::read);
-      world.permit(100_000_000L);
+      world.pass(100_000_000L);
     }
     assertThat(clients).allMatch(client -> client.received.size() == 2);
     assertThat(network.replies().heldBytes()).isZero();

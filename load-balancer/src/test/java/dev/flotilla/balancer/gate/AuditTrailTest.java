@@ -77,7 +77,8 @@ final class AuditTrailTest {
     byte[] key = "app/k".getBytes(StandardCharsets.US_ASCII);
     byte[] value = "secret".getBytes(StandardCharsets.US_ASCII);
     try (Permit permit = gate.enter(caller)) {
-      return permit.execute(
+      return permit
+          .execute(
               new KvRequest.Put(key, value, KvRequest.Precondition.NONE, 0), CallOptions.DEFAULT)
           .join();
     }

@@ -70,11 +70,11 @@ final class HttpConnectionTest {
   @Test
   void aBodyThatIsAnnouncedAndNeverComesIsRefused() {
     send(HEAD + "1000\r\n\r\nx");
-    permit(9);
+    pass(9);
     assertThat(received()).isEmpty();
-    permit(2);
+    pass(2);
     assertThat(received()).startsWith("HTTP/1.1 408").contains("Connection: close");
-    permit(11);
+    pass(11);
     assertThat(channel.isOpen()).isFalse();
   }
 
@@ -82,7 +82,7 @@ final class HttpConnectionTest {
   void aChunkedUploadThatStallsHoldsWhatHasArrivedOnly() {
     send("POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nfffff\r\nx");
     assertThat(gate.memoryBytes()).isZero();
-    permit(11);
+    pass(11);
     assertThat(received()).startsWith("HTTP/1.1 408");
   }
 
@@ -91,7 +91,7 @@ final class HttpConnectionTest {
     send(HEAD + "1000\r\n\r\n");
     for (int second = 0; second < 11; second++) {
       send("x");
-      permit(1);
+      pass(1);
     }
     assertThat(received()).startsWith("HTTP/1.1 408");
   }
@@ -101,7 +101,7 @@ final class HttpConnectionTest {
     int bytes = 1 << 20;
     send(HEAD + bytes + "\r\n\r\n");
     for (int sent = 0; sent < bytes; sent += 32 << 10) {
-      permit(1);
+      pass(1);
       send("x".repeat(32 << 10));
     }
     assertThat(received()).startsWith("HTTP/1.1 200");
@@ -153,17 +153,17 @@ final class HttpConnectionTest {
   void anIdleConnectionOutlivesTheProxyInFrontOfIt() {
     send(HEAD + "2\r\n\r\nok");
     assertThat(received()).startsWith("HTTP/1.1 200").doesNotContain("Connection:");
-    permit(70);
+    pass(70);
     send(HEAD + "2\r\n\r\nok");
     assertThat(received()).startsWith("HTTP/1.1 200");
-    permit(86);
+    pass(86);
     assertThat(channel.isOpen()).isFalse();
   }
 
   @Test
   void aHandlerHasItsOwnTimeout() {
     send("GET /later HTTP/1.1\r\nHost: x\r\n\r\n");
-    permit(60);
+    pass(60);
     handling.getFirst().complete(new WebResponse(204));
     channel.runPendingTasks();
     assertThat(received()).startsWith("HTTP/1.1 204").doesNotContain("Content-Length");
@@ -259,8 +259,8 @@ final class HttpConnectionTest {
     connection.send(text);
   }
 
-  private void permit(int seconds) {
-    connection.permit(seconds);
+  private void pass(int seconds) {
+    connection.pass(seconds);
   }
 
   private String received() {

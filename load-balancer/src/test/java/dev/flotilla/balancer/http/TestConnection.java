@@ -51,7 +51,7 @@ public final class TestConnection implements AutoCloseable {
     return channel.isOpen();
   }
 
-  public void permit(int seconds) {
+  public void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
       channel.advanceTimeBy(1, TimeUnit.SECONDS);
       channel.runScheduledPendingTasks();

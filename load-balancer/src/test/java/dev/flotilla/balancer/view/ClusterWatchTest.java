@@ -69,7 +69,8 @@ final class ClusterWatchTest {
     now.forEach(Runnable::run);
   }
 
-  private static ClusterWatch.Update next(ClusterWatch.Watcher watcher) throws InterruptedException {
+  private static ClusterWatch.Update next(ClusterWatch.Watcher watcher)
+      throws InterruptedException {
     return watcher.next().orElseThrow();
   }
 

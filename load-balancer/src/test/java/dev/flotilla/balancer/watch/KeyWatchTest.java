@@ -157,7 +157,7 @@ final class KeyWatchTest {
     put("a1", "short", 100);
     put("a2", "other", 0);
     world.run();
-    groups.values().forEach(group -> group.permit(1_000));
+    groups.values().forEach(group -> group.pass(1_000));
     world.run();
     assertThat(client.of("a1")).containsExactly("a1=x", "a1 gone", "a1=short", "a1 gone");
     assertThat(client.of("a2")).containsExactly("a2=other");
@@ -188,7 +188,7 @@ final class KeyWatchTest {
           client.ready = !client.ready;
           watch.resume();
         }
-        case 3 -> world.permit(SECOND);
+        case 3 -> world.pass(SECOND);
         default -> {}
       }
       if (random.nextBoolean()) {
@@ -198,7 +198,7 @@ final class KeyWatchTest {
     watch.close();
     client.ready = true;
     watch("", client);
-    world.permit(SECOND);
+    world.pass(SECOND);
     for (int i = 0; i < 10; i++) {
       String key = "k" + i + " ";
       assertThat(client.of(key))
@@ -230,7 +230,7 @@ final class KeyWatchTest {
     String first = client.last.orElseThrow().toString();
     put("b", "1", 0);
     put("c", "1", 0);
-    world.permit(20 * SECOND);
+    world.pass(20 * SECOND);
     assertThat(client.seen).isEmpty();
     assertThat(client.last.orElseThrow().toString()).isNotEqualTo(first);
   }
@@ -240,7 +240,7 @@ final class KeyWatchTest {
     Client client = new Client();
     watch("a", client);
     client.permitted = false;
-    world.permit(10 * SECOND);
+    world.pass(10 * SECOND);
     assertThat(client.ended).isTrue();
   }
 

@@ -52,7 +52,8 @@ final class ReservedSpace {
       background.submit(() -> {
         int releasesBefore = releases.get();
         try {
-          settled.set(fileExists() || (disk.usableBytes() >= FREE_SPACE_FACTOR * bytes && createFile()));
+          settled.set(
+              fileExists() || (disk.usableBytes() >= FREE_SPACE_FACTOR * bytes && createFile()));
         } catch (IOException e) {
           LOG.warn("no space reserved for the log: {}", e.toString());
           settled.set(false);

@@ -108,7 +108,13 @@ final class ClusterChecks {
     require(committedAtStart != null, "read " + readId + " answered twice");
     require(
         committedAtStart == null || index >= committedAtStart,
-        "read " + readId + " sees " + index + " although " + committedAtStart + " was committed before");
+        "read "
+            + readId
+            + " sees "
+            + index
+            + " although "
+            + committedAtStart
+            + " was committed before");
   }
 
   void readRefused(long readId) {

@@ -329,6 +329,7 @@ class SnapshotTest {
   @Test
   void h9NothingIsCalledAppliedBeforeItWasAnnounced() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
-    assertThatThrownBy(() -> leader.step(new Input.Applied(2))).hasMessageContaining("was announced");
+    assertThatThrownBy(() -> leader.step(new Input.Applied(2)))
+        .hasMessageContaining("was announced");
   }
 }

@@ -118,7 +118,8 @@ final class DamageTest {
   void aStateAheadOfTheLogIsNotServedBeforeTheGroupHasLetItIn() throws IOException {
     try (RuntimeCluster cluster = withWrites(4, 22)) {
       stop(cluster);
-      try (RegisterMachine machine = new RegisterMachine(damagedDisk(cluster), FOLDER + "/state", false)) {
+      try (RegisterMachine machine =
+          new RegisterMachine(damagedDisk(cluster), FOLDER + "/state", false)) {
         long next = machine.applied().index() + 1;
         long end = cluster.replica(cluster.awaitLeader(GROUP), GROUP).getLastIndex();
         for (long index = next; index <= end; index++) {

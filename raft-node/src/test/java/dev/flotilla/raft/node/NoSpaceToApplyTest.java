@@ -41,7 +41,15 @@ final class NoSpaceToApplyTest {
       cluster.run(50);
       assertRefused(cluster.awaitReply(cluster.command(leader, "append a 3")));
       assertThat(
-              cluster.nodes.get(leader).assembly().metrics().groups().get(GROUP).waitsForSpace.get())
+              cluster
+                  .nodes
+                  .get(leader)
+                  .assembly()
+                  .metrics()
+                  .groups()
+                  .get(GROUP)
+                  .waitsForSpace
+                  .get())
           .isTrue();
       Reply stale = cluster.awaitReply(staleQuery(cluster, leader, "get a"));
       assertThat(stale.getResult().toStringUtf8()).isEqualTo("1");

@@ -18,7 +18,8 @@ public interface SystemDrivers {
    * @throws IOException when the servers cannot be queried; the caller retries during startup
    * @throws IllegalArgumentException for a client type this system does not have
    */
-  Driver.Factory factory(String clientType, String cluster, List<String> servers) throws IOException;
+  Driver.Factory factory(String clientType, String cluster, List<String> servers)
+      throws IOException;
 
   /** The address of a server, resolved. */
   static InetSocketAddress address(String server) {

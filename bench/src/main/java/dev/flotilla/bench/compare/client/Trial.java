@@ -154,13 +154,17 @@ public final class Trial {
     List<String> clientTypes = cells.stream().map(Cell::shape).distinct().toList();
     awaitFirstAnswer(clientTypes.getFirst());
     LoadRun run = new LoadRun(_ -> {}, System::nanoTime);
-    run.load(factories.factory(clientTypes.getFirst()), THREADS, OperationSource.everyKey(data, SEED));
+    run.load(
+        factories.factory(clientTypes.getFirst()), THREADS, OperationSource.everyKey(data, SEED));
     for (Work work : Work.values()) {
       double totalSeconds =
           work == Work.SET ? settings.writesFirstSeconds() : settings.readsFirstSeconds();
       for (String clientType : clientTypes) {
         run.run(
-            plan(new Cell(clientType, work, WARMUP_OUTSTANDING), 0, totalSeconds / clientTypes.size()));
+            plan(
+                new Cell(clientType, work, WARMUP_OUTSTANDING),
+                0,
+                totalSeconds / clientTypes.size()));
       }
     }
     for (Cell cell : cells) {

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  * @param basePort other systems and Flotilla's HTTP use ports from {@code basePort + 100};
  *     Flotilla's gRPC ports start at {@code basePort - 779}
  */
-public record BenchEnvironment(Path root, Path javaHome, String serverHeap, String clientHeap, int basePort) {
+public record BenchEnvironment(
+    Path root, Path javaHome, String serverHeap, String clientHeap, int basePort) {
 
   /** JVM options required by the various versions of Netty, protobuf and RocksDB. */
   private static final List<String> ACCESS =

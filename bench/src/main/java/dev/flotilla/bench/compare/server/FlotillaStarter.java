@@ -31,11 +31,13 @@ public final class FlotillaStarter implements Starter {
 
   @Override
   public String version(BenchEnvironment environment) throws IOException, InterruptedException {
-    return Loopback.firstLine("git", "git", "-C", environment.root().toString(), "describe", "--always");
+    return Loopback.firstLine(
+        "git", "git", "-C", environment.root().toString(), "describe", "--always");
   }
 
   @Override
-  public Servers start(BenchEnvironment environment, Processes processes) throws IOException, InterruptedException {
+  public Servers start(BenchEnvironment environment, Processes processes)
+      throws IOException, InterruptedException {
     int port = environment.basePort() + PORTS;
     Loopback.checkFree(port);
     Path data = processes.directory().resolve("data");

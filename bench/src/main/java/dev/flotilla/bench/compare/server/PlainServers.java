@@ -26,7 +26,8 @@ public abstract sealed class PlainServers implements Starter {
    * @param directory for its data
    * @param addresses of all servers
    */
-  abstract List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses)
+  abstract List<String> command(
+      BenchEnvironment environment, int number, String directory, List<String> addresses)
       throws IOException;
 
   @Override
@@ -62,7 +63,8 @@ public abstract sealed class PlainServers implements Starter {
     }
 
     @Override
-    List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses) {
+    List<String> command(
+        BenchEnvironment environment, int number, String directory, List<String> addresses) {
       String client = "http://" + addresses.get(number);
       return List.of(
           "etcd",
@@ -105,7 +107,8 @@ public abstract sealed class PlainServers implements Starter {
     }
 
     @Override
-    List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses) {
+    List<String> command(
+        BenchEnvironment environment, int number, String directory, List<String> addresses) {
       String port = addresses.getFirst().substring(Loopback.HOST.length() + 1);
       return List.of(
           "redis-server",
@@ -154,7 +157,8 @@ public abstract sealed class PlainServers implements Starter {
     }
 
     @Override
-    List<String> command(BenchEnvironment environment, int number, String directory, List<String> addresses)
+    List<String> command(
+        BenchEnvironment environment, int number, String directory, List<String> addresses)
         throws IOException {
       List<String> command = new ArrayList<>(environment.serverJvm(environment.classPathOf(name)));
       command.addAll(List.of(mainClass, directory, Integer.toString(number)));

@@ -22,7 +22,8 @@ public interface Starter {
    *
    * @throws IOException when something cannot be started
    */
-  Servers start(BenchEnvironment environment, Processes processes) throws IOException, InterruptedException;
+  Servers start(BenchEnvironment environment, Processes processes)
+      throws IOException, InterruptedException;
 
   /**
    * The servers of a system while it runs.

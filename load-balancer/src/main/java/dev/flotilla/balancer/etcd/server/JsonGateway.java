@@ -98,7 +98,8 @@ final class JsonGateway {
     JsonAnswers answers =
         method.getType().serverSendsOneMessage() ? new JsonAnswers.One() : new JsonAnswers.Many();
     Context context =
-        Admission.context(Context.ROOT, request.permit(), request.header("Grpc-Metadata-hasleader"));
+        Admission.context(
+            Context.ROOT, request.permit(), request.header("Grpc-Metadata-hasleader"));
     LocalCall call = new LocalCall(method, messages, context.withCancellation(), answers);
     if (waits) {
       request.onHangUp(() -> {

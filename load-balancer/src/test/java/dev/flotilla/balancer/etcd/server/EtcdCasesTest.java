@@ -84,7 +84,7 @@ final class EtcdCasesTest {
       String method = step.get("method").stringValue();
       switch (method) {
         case "WAIT" -> {
-          etcd.keyspace.permit((long) (step.get("request").doubleValue() * 1_000));
+          etcd.keyspace.pass((long) (step.get("request").doubleValue() * 1_000));
           return null;
         }
         case "CLOSE" -> {
@@ -157,7 +157,7 @@ final class EtcdCasesTest {
         if (call.awaitMore(STEP_MILLIS)) {
           return true;
         }
-        etcd.keyspace.permit(STEP_MILLIS);
+        etcd.keyspace.pass(STEP_MILLIS);
       }
       return false;
     }
