@@ -185,7 +185,7 @@ class SecureClusterTest {
 
   @Test
   void theCommandsOfThePageWork() {
-    assertThat(follow("flotilla init ")).contains("is initialised");
+    assertThat(follow("flotilla init ")).contains("is already initialised");
     assertThat(follow("flotilla status ")).contains("leader");
     follow("flotilla set ");
     assertThat(follow("flotilla get ")).isEqualTo("hello\n");
