@@ -130,10 +130,16 @@ final class PeerLink<M extends MessageLite> {
     return true;
   }
 
+  /** Checks and answers a greeting under one lock, so that no dial of this node comes between. */
   private synchronized Optional<Status> establish(Incoming incoming) {
     Optional<Status> error = refusalOf(incoming);
     if (error.isPresent()) {
+      // Without a greeting in return, the peer does not treat the stream as established.
       return error;
+    }
+    incoming.greeted = true;
+    if (!incoming.dialed) {
+      incoming.greet();
     }
     Incoming older = established;
     current = incoming.stream;
@@ -285,16 +291,6 @@ final class PeerLink<M extends MessageLite> {
         stream.end(Status.FAILED_PRECONDITION.withDescription(error));
         ended("refused: " + error);
         return;
-      }
-      Optional<Status> conflict = refusalOf(this);
-      if (conflict.isPresent()) {
-        // Without a greeting in return, the peer does not treat the stream as established.
-        end(conflict.get());
-        return;
-      }
-      greeted = true;
-      if (!dialed) {
-        greet();
       }
       establish(this).ifPresent(this::end);
     }
