@@ -17,10 +17,10 @@ import java.util.Optional;
  * {@code CommandResult}, {@code Query} and {@code QueryResult} of kv.proto, as bytes.
  */
 public final class KvStateMachine extends EngineStateMachine<KvState> {
-  /** The engine frequently scans keys whose first two bytes are at least this number. */
+  /** A hint for the engine: keys with a two-byte prefix of at least this value need fast scans. */
   public static final int SCANNED_PREFIX = KeyCodec.ORDERED;
 
-  /** One array, so that an unchanged command is recognised without comparing bytes. */
+  /** Shared, so that the caller of {@link #wake} recognises a repeated tick by reference. */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
   private static final int MAX_HISTORY_BYTES = 8 << 20;
@@ -32,7 +32,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final QueryExecutor queries;
   private volatile KvStats stats;
 
-  /** Loads the state from the engine. Takes ownership of the engine and closes it. */
+  /** Loads the state from the engine. Closing the state machine closes the engine. */
   public KvStateMachine(KvEngine engine, KvOptions options) {
     this(engine, options, MAX_HISTORY_BYTES);
   }

@@ -71,7 +71,7 @@ final class KeyScan {
     state.scanArea(
         MvccKeys.current(interval.start()),
         (key, record) -> {
-          ByteString userKey = MvccKeys.currentKey(key);
+          ByteString userKey = MvccKeys.userKeyOfCurrent(key);
           return interval.isBeforeEnd(userKey)
               && visitor.visit(userKey, VersionedValue.parse(record));
         });
@@ -145,7 +145,7 @@ final class KeyScan {
       }
 
       boolean visit(byte[] recordKey, byte[] record) {
-        ByteString visited = MvccKeys.pastKey(recordKey);
+        ByteString visited = MvccKeys.userKeyOfPast(recordKey);
         if (!interval.isBeforeEnd(visited)) {
           return false;
         }

@@ -14,6 +14,7 @@ final class MvccKeys {
   static final int PAST = 0x0050;
   static final int EVENT = 0x0060;
 
+  /** The key of the store's metadata record. */
   static final byte[] STORE = RecordKeys.group(0x01);
 
   /** Sorts after all real offsets of a revision. */
@@ -37,25 +38,28 @@ final class MvccKeys {
     return key;
   }
 
-  /** The first key after that of a lease. */
+  /** The smallest key greater than {@code lease(id)}. */
   static byte[] afterLease(long id) {
     return Arrays.copyOf(lease(id), AREA_BYTES + 9);
   }
 
-  static long leaseId(byte[] leaseKey) {
-    return RecordKeys.getLong(leaseKey, AREA_BYTES);
+  static long leaseId(byte[] attachment) {
+    return RecordKeys.getLong(attachment, AREA_BYTES);
   }
 
-  /** Key of the record that attaches a key to a lease. An empty {@code userKey} starts a scan. */
-  static byte[] leaseKey(long id, ByteString userKey) {
+  /**
+   * Key of the record that attaches a key to a lease. With an empty {@code userKey}, returns the
+   * prefix of all attachments of the lease.
+   */
+  static byte[] attachment(long id, ByteString userKey) {
     byte[] key = RecordKeys.allocate(LEASE_KEY, 8 + userKey.size());
     RecordKeys.putLong(key, AREA_BYTES, id);
     userKey.copyTo(key, AREA_BYTES + 8);
     return key;
   }
 
-  static ByteString leasedKey(byte[] leaseKey) {
-    return rest(leaseKey, AREA_BYTES + 8);
+  static ByteString userKeyOfAttachment(byte[] attachment) {
+    return rest(attachment, AREA_BYTES + 8);
   }
 
   static byte[] current(ByteString userKey) {
@@ -64,7 +68,7 @@ final class MvccKeys {
     return key;
   }
 
-  static ByteString currentKey(byte[] key) {
+  static ByteString userKeyOfCurrent(byte[] key) {
     return rest(key, AREA_BYTES);
   }
 
@@ -90,7 +94,7 @@ final class MvccKeys {
     return key;
   }
 
-  static ByteString pastKey(byte[] key) {
+  static ByteString userKeyOfPast(byte[] key) {
     byte[] userKey = new byte[key.length - AREA_BYTES - 2 - REVISION_BYTES];
     int length = 0;
     for (int at = AREA_BYTES; at < key.length - REVISION_BYTES - 2; at++) {

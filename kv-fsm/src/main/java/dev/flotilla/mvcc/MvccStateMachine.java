@@ -36,7 +36,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   private int deletesLeft;
 
   /**
-   * Loads the state from the engine. Takes ownership of the engine and closes it.
+   * Loads the state from the engine. Closing the state machine closes the engine.
    *
    * @param initialSettings proposed by the first leader; only settings in the log are valid
    */

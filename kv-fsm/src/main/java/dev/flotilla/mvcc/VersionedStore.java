@@ -94,10 +94,10 @@ final class VersionedStore {
       return;
     }
     if (before != 0) {
-      state.replace(MvccKeys.leaseKey(before, key), EMPTY, null);
+      state.replace(MvccKeys.attachment(before, key), EMPTY, null);
     }
     if (after != 0) {
-      state.replace(MvccKeys.leaseKey(after, key), null, EMPTY);
+      state.replace(MvccKeys.attachment(after, key), null, EMPTY);
     }
   }
 

@@ -18,7 +18,7 @@ import java.util.List;
  * @param store the state machine type of all groups
  * @param chaosMillis when all faults end; injection starts at one second
  * @param driftPerMillion maximum drift of a machine's monotonic clock, in either direction
- * @param hiccupNanos maximum time that a thread with work waits for a processor
+ * @param maxWakeDelayNanos maximum time that a thread with work waits for a processor
  * @param restartMillis delay before a process that exited is restarted
  */
 public record Scenario(
@@ -34,7 +34,7 @@ public record Scenario(
     List<Fault> faults,
     int chaosMillis,
     int driftPerMillion,
-    long hiccupNanos,
+    long maxWakeDelayNanos,
     int restartMillis) {
 
   /** The state machines that a group may have. */
@@ -74,7 +74,7 @@ public record Scenario(
         otherFaults,
         chaosMillis,
         driftPerMillion,
-        hiccupNanos,
+        maxWakeDelayNanos,
         restartMillis);
   }
 }

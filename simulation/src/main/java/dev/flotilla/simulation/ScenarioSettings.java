@@ -162,7 +162,7 @@ final class ScenarioSettings implements WorldSettings {
   }
 
   @Override
-  public long hiccupNanos() {
-    return scenario.hiccupNanos();
+  public long maxWakeDelayNanos() {
+    return scenario.maxWakeDelayNanos();
   }
 }

@@ -81,8 +81,8 @@ public final class WriteBackEngine implements KvEngine {
     if (!cache.keep(key, value)) {
       releaseIfWritten();
       if (backgroundWrite == null) {
-        startBackgroundWrite(); // a few unwritten records must not prevent reads from being cached
-        // reads
+        // A few unwritten records must not prevent reads from being cached.
+        startBackgroundWrite();
       }
     }
   }

@@ -39,7 +39,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   private boolean failed;
 
-  /** Loads the state from the engine. Takes ownership of the engine and closes it. */
+  /** Loads the state from the engine. Closing the state machine closes the engine. */
   protected EngineStateMachine(KvEngine engine, Function<KvEngine, S> load) {
     this.engine = engine;
     try {

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.admin;
 import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -37,7 +37,7 @@ public final class ClusterOptions {
   ClusterConnection connect(Duration timeout, boolean stateHash) {
     ClusterConnection connection = new ClusterConnection(cluster.config(), timeout, stateHash);
     if (cluster.file().isEmpty()
-        && ClusterFile.read(cluster.directory()).isEmpty()
+        && ProcessFile.read(cluster.directory()).isEmpty()
         && connection.fetchView().nodes().stream().noneMatch(ClusterView.Node::answers)) {
       connection.close();
       throw cluster.noCluster();

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.certs;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ProcessCredentials;
 import dev.flotilla.launcher.data.KvClient;
@@ -37,7 +37,7 @@ public final class RootToken {
     ClusterConfig.Tls tls = config.security().tls();
     if (tls == null
         || config.balancer().access() != null // users come from an access file
-        || Files.exists(tls.directory().resolve(ClusterFile.ROOT_TOKEN))) {
+        || Files.exists(tls.directory().resolve(ProcessFile.ROOT_TOKEN))) {
       return Optional.empty();
     }
     try (Credentials operator = Credentials.load(tls.files(ProcessCredentials.ADMIN))) {
@@ -55,7 +55,7 @@ public final class RootToken {
                 + last.problem
                 + ". To make one: flotilla access enable");
       }
-      new CertificateFolder(tls.directory()).write(ClusterFile.ROOT_TOKEN, last.token + "\n", true);
+      new CertificateFolder(tls.directory()).write(ProcessFile.ROOT_TOKEN, last.token + "\n", true);
       return Optional.empty();
     }
   }

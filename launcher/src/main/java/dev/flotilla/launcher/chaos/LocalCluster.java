@@ -3,7 +3,7 @@ package dev.flotilla.launcher.chaos;
 import dev.flotilla.balancer.LocalNodes;
 import dev.flotilla.balancer.LocalNodes.RefusedException;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.data.KvClient;
@@ -38,10 +38,10 @@ public final class LocalCluster implements LocalNodes {
 
   @Override
   public String act(Action action, String node) throws RefusedException {
-    ClusterFile cluster =
-        ClusterFile.read(dataDirectory)
+    ProcessFile cluster =
+        ProcessFile.read(dataDirectory)
             .orElseThrow(() -> new RefusedException("no cluster runs from " + dataDirectory));
-    ClusterFile.NodeEntry entry =
+    ProcessFile.NodeEntry entry =
         cluster.nodes().stream()
             .filter(known -> known.name().equals(node))
             .findFirst()
@@ -70,14 +70,14 @@ public final class LocalCluster implements LocalNodes {
     };
   }
 
-  private static void requireProcesses(ClusterFile cluster) throws RefusedException {
+  private static void requireProcesses(ProcessFile cluster) throws RefusedException {
     if (!cluster.processes()) {
       throw new RefusedException(
           "all nodes share one process; start the cluster with --processes to do that");
     }
   }
 
-  private static ProcessHandle process(ClusterFile cluster, ClusterFile.NodeEntry node)
+  private static ProcessHandle process(ProcessFile cluster, ProcessFile.NodeEntry node)
       throws RefusedException {
     requireProcesses(cluster);
     return running(node).orElseThrow(() -> new RefusedException(node.name() + " does not run"));
@@ -102,7 +102,7 @@ public final class LocalCluster implements LocalNodes {
     }
   }
 
-  private String restart(ClusterFile cluster, ClusterFile.NodeEntry node) throws RefusedException {
+  private String restart(ProcessFile cluster, ProcessFile.NodeEntry node) throws RefusedException {
     requireProcesses(cluster);
     String script = StartScript.path();
     if (script == null) {
@@ -132,7 +132,7 @@ public final class LocalCluster implements LocalNodes {
   /**
    * Sends SIGTERM: the node transfers its leaderships, completes requests in flight and flushes.
    */
-  private static void end(ClusterFile.NodeEntry node, ProcessHandle process)
+  private static void end(ProcessFile.NodeEntry node, ProcessHandle process)
       throws RefusedException {
     send("-CONT", process); // a paused process does not handle SIGTERM
     process.destroy();
@@ -154,7 +154,7 @@ public final class LocalCluster implements LocalNodes {
   }
 
   /** The node's process, unless its id now belongs to another program. */
-  private static Optional<ProcessHandle> running(ClusterFile.NodeEntry node) {
+  private static Optional<ProcessHandle> running(ProcessFile.NodeEntry node) {
     return node.pid() == 0
         ? Optional.empty()
         : ProcessHandle.of(node.pid())
@@ -168,7 +168,7 @@ public final class LocalCluster implements LocalNodes {
   }
 
   private static String network(
-      ClusterFile cluster, ClusterFile.NodeEntry node, String what, String done)
+      ProcessFile cluster, ProcessFile.NodeEntry node, String what, String done)
       throws RefusedException {
     KvClient.Reply reply;
     try {

@@ -134,8 +134,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Records that every group has been bootstrapped. From now on, a node without data has lost it
-   * and must not bootstrap its groups again.
+   * Records that every group has been bootstrapped. From now on, a node with an empty directory is
+   * assumed to have lost its data, and must not bootstrap its groups again.
    */
   public void markBootstrapped() throws IOException, InterruptedException {
     if (stored().filter(ClusterConfig::bootstrap).isPresent()) {
@@ -230,7 +230,7 @@ public final class DataDirectory {
     }
   }
 
-  /** Refuses a directory that {@link #prepare} would refuse after {@link #clear}. */
+  /** Fails if the directory holds anything besides this cluster's data, locks and logs. */
   public void requireOnlyDataOf(ClusterConfig stored) throws IOException {
     Optional<String> name = entryOtherThan(dataOf(stored));
     if (name.isPresent()) {
@@ -286,7 +286,7 @@ public final class DataDirectory {
     return true;
   }
 
-  /** The cluster file is last, so that an interrupted deletion can be repeated. */
+  /** The configuration file is last, so that an interrupted deletion can be repeated. */
   private List<Path> dataOf(ClusterConfig stored) {
     List<Path> data = new ArrayList<>();
     stored.nodes().forEach(node -> data.add(node.directory()));
@@ -295,7 +295,7 @@ public final class DataDirectory {
       data.add(tls.directory());
     }
     data.removeIf(folder -> !folder.startsWith(path) || folder.equals(path));
-    data.addAll(List.of(stored.logDirectory(), path.resolve(ClusterFile.NAME), configFile()));
+    data.addAll(List.of(stored.logDirectory(), path.resolve(ProcessFile.NAME), configFile()));
     return data;
   }
 }

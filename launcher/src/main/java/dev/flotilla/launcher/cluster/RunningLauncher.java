@@ -18,7 +18,7 @@ public final class RunningLauncher {
   public static final String MAIN = "dev.flotilla.launcher.Main";
 
   private final Path directory;
-  private final ClusterFile file;
+  private final ProcessFile file;
   private final ProcessHandle process;
   private final Locks locks;
 
@@ -28,7 +28,7 @@ public final class RunningLauncher {
     Optional<String> holderOf(Path directory) throws IOException;
   }
 
-  private RunningLauncher(Path directory, ClusterFile file, ProcessHandle process, Locks locks) {
+  private RunningLauncher(Path directory, ProcessFile file, ProcessHandle process, Locks locks) {
     this.directory = directory;
     this.file = file;
     this.process = process;
@@ -45,11 +45,11 @@ public final class RunningLauncher {
     if (holder.isEmpty()) {
       return Optional.empty();
     }
-    Optional<ClusterFile> file = ClusterFile.read(directory);
+    Optional<ProcessFile> file = ProcessFile.read(directory);
     if (file.isEmpty() || !holder.get().equals(Long.toString(file.get().launcherPid()))) {
       throw CommandFailure.failed(
           "%s is in use by process %s, which %s does not name."
-              .formatted(directory, holder.get(), ClusterFile.NAME),
+              .formatted(directory, holder.get(), ProcessFile.NAME),
           "It may be starting or ending; try again in a moment.");
     }
     long pid = file.get().launcherPid();
@@ -88,7 +88,7 @@ public final class RunningLauncher {
         || Arrays.asList(arguments.get()).contains(MAIN);
   }
 
-  public ClusterFile file() {
+  public ProcessFile file() {
     return file;
   }
 

@@ -33,8 +33,8 @@ public final class StartScript {
   }
 
   /**
-   * Prepares a process without a supervisor, on the same Java runtime, with its error output merged
-   * into its standard output.
+   * Returns a builder for an unsupervised process, on the same Java runtime, with its error output
+   * merged into its standard output.
    *
    * @param command the script and its arguments
    */
@@ -67,13 +67,13 @@ public final class StartScript {
    */
   public static void makeStartCache() {
     String script = path();
-    String missing = System.getProperty("flotilla.rehearse");
-    if (script == null || missing == null) {
+    String cacheName = System.getProperty("flotilla.rehearse");
+    if (script == null || cacheName == null) {
       return;
     }
     try {
       Process cacheBuild =
-          new ProcessBuilder(List.of(script, "rehearse", missing))
+          new ProcessBuilder(List.of(script, "rehearse", cacheName))
               .redirectInput(new File("/dev/null"))
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .redirectError(ProcessBuilder.Redirect.DISCARD)

@@ -190,11 +190,11 @@ public final class Supervisor implements AutoCloseable {
   }
 
   /** Returns the current state, and writes it to {@code cluster.json} unless this is closed. */
-  public synchronized ClusterFile writeFile() throws IOException {
+  public synchronized ProcessFile writeFile() throws IOException {
     ClusterConfig.Endpoint etcd = config.balancer().etcd();
     ClusterConfig.Tls tls = config.security().tls();
-    ClusterFile file =
-        new ClusterFile(
+    ProcessFile file =
+        new ProcessFile(
             config.clusterId(),
             Version.text(),
             ProcessHandle.current().pid(),
@@ -203,7 +203,7 @@ public final class Supervisor implements AutoCloseable {
             directory.configFile().toString(),
             config.groups(GroupKind.KV).stream().map(ClusterConfig.Group::name).toList(),
             config.nodes().stream().map(this::entry).toList(),
-            new ClusterFile.BalancerEntry(
+            new ProcessFile.BalancerEntry(
                 pidOf(RunningCluster.BALANCER),
                 config.balancer().advertise().toString(),
                 etcd == null ? null : etcd.advertise().toString(),
@@ -216,8 +216,8 @@ public final class Supervisor implements AutoCloseable {
     return file;
   }
 
-  private ClusterFile.NodeEntry entry(ClusterConfig.Node node) {
-    return new ClusterFile.NodeEntry(
+  private ProcessFile.NodeEntry entry(ClusterConfig.Node node) {
+    return new ProcessFile.NodeEntry(
         node.id(),
         node.name(),
         ClusterConfig.Group.names(config.groupsOf(node), ","),
@@ -264,6 +264,6 @@ public final class Supervisor implements AutoCloseable {
 
   private synchronized void deleteFile() throws IOException {
     closed = true;
-    ClusterFile.delete(directory.path());
+    ProcessFile.delete(directory.path());
   }
 }

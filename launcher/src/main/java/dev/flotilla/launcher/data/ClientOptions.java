@@ -5,7 +5,7 @@ import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.discovery.BalancerSource;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ProcessCredentials;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -115,10 +115,10 @@ public final class ClientOptions {
       return new Balancer(url.get(), Optional.empty());
     }
     // Prefer cluster.json, which is faster to parse than the YAML cluster file.
-    Optional<ClusterFile> running =
-        cluster.file().isPresent() ? Optional.empty() : ClusterFile.read(cluster.directory());
+    Optional<ProcessFile> running =
+        cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
     if (running.isPresent()) {
-      ClusterFile file = running.get();
+      ProcessFile file = running.get();
       return Balancer.of(file.url(file.balancer().http()), file.adminFiles());
     }
     ClusterConfig config = cluster.config();

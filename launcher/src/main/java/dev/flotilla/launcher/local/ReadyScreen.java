@@ -2,7 +2,7 @@ package dev.flotilla.launcher.local;
 
 import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.admin.ClusterTable;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
@@ -21,10 +21,10 @@ final class ReadyScreen {
   /** For a node with more groups than this, the table shows counts instead of names. */
   private static final int MAX_NAMED = 4;
 
-  private final ClusterFile file;
+  private final ProcessFile file;
   private final Path directory;
 
-  ReadyScreen(ClusterFile file, Path directory) {
+  ReadyScreen(ProcessFile file, Path directory) {
     this.file = file;
     this.directory = directory;
   }
@@ -84,7 +84,7 @@ final class ReadyScreen {
   private Table table(Terminal terminal, @Nullable ClusterView view) {
     Table table =
         new Table("NODE", "GROUP", "GRPC", "HTTP", ">PID", "DIRECTORY", view == null ? "" : "ROLE");
-    for (ClusterFile.NodeEntry node : file.nodes()) {
+    for (ProcessFile.NodeEntry node : file.nodes()) {
       List<String> groups = groups(node);
       table.row(
           node.name(),
@@ -98,7 +98,7 @@ final class ReadyScreen {
     return table;
   }
 
-  private static List<String> groups(ClusterFile.NodeEntry node) {
+  private static List<String> groups(ProcessFile.NodeEntry node) {
     return node.group().isEmpty() ? List.of() : List.of(node.group().split(","));
   }
 
@@ -140,7 +140,7 @@ final class ReadyScreen {
         "nodes", file.nodes().stream().map(ReadyScreen::document).toList());
   }
 
-  private static Map<String, @Nullable Object> document(ClusterFile.NodeEntry node) {
+  private static Map<String, @Nullable Object> document(ProcessFile.NodeEntry node) {
     return Json.object(
         "name", node.name(),
         "groups", groups(node),

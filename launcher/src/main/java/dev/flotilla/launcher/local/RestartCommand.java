@@ -8,8 +8,8 @@ import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -76,8 +76,8 @@ public final class RestartCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    ClusterFile running =
-        ClusterFile.read(clusterOption.directory())
+    ProcessFile running =
+        ProcessFile.read(clusterOption.directory())
             .orElseThrow(() ->
                 CommandFailure.failed(
                     "No cluster runs from " + clusterOption.directory() + ".",
@@ -89,7 +89,7 @@ public final class RestartCommand implements Callable<Integer> {
         throw CommandFailure.noQuorum(problem + ".", "Nothing was restarted. See flotilla status.");
       }
       LocalCluster nodes = new LocalCluster(clusterOption.directory());
-      for (ClusterFile.NodeEntry node : running.nodes()) {
+      for (ProcessFile.NodeEntry node : running.nodes()) {
         restart(nodes, node.name(), () -> problem(cluster.fetchView()));
       }
     }

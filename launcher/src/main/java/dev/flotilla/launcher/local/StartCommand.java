@@ -2,11 +2,11 @@ package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.cluster.ClusterFile;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.config.LocalLayout;
@@ -106,7 +106,7 @@ public final class StartCommand implements Callable<Integer> {
     Path log = directory.path().resolve("logs").resolve(OUTPUT);
     Optional<RunningLauncher> running =
         RunningLauncher.find(directory.path(), dependencies.locks());
-    ClusterFile file =
+    ProcessFile file =
         running.isPresent() ? alreadyRunning(running.get()) : start(layout, directory, log);
     long millis = (dependencies.poller().nanoTime() - startNanos) / 1_000_000;
     ReadyScreen screen = new ReadyScreen(file, directory.path());
@@ -133,7 +133,7 @@ public final class StartCommand implements Callable<Integer> {
         + (up.isPlain() ? "" : " as it was started; the options given here change nothing");
   }
 
-  private ClusterFile alreadyRunning(RunningLauncher launcher) throws InterruptedException {
+  private ProcessFile alreadyRunning(RunningLauncher launcher) throws InterruptedException {
     if (up.fresh()) {
       throw CommandFailure.failed(
           "The cluster runs (pid " + launcher.pid() + "); its data cannot be deleted.",
@@ -150,7 +150,7 @@ public final class StartCommand implements Callable<Integer> {
     return launcher.file();
   }
 
-  private ClusterFile start(LocalLayout layout, DataDirectory directory, Path log)
+  private ProcessFile start(LocalLayout layout, DataDirectory directory, Path log)
       throws IOException, InterruptedException {
     String script = StartScript.require(dependencies.script(), "flotilla start");
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
@@ -170,14 +170,14 @@ public final class StartCommand implements Callable<Integer> {
     return await(process, startMillis, directory.path(), log);
   }
 
-  private ClusterFile await(Process process, long startMillis, Path directory, Path log)
+  private ProcessFile await(Process process, long startMillis, Path directory, Path log)
       throws IOException, InterruptedException {
     if (!output.json()) {
       terminal.line("Starting in the background, pid " + process.pid() + ". Output: " + log);
     }
     Poller poller = dependencies.poller();
     long startNanos = poller.nanoTime();
-    Optional<ClusterFile> ready =
+    Optional<ProcessFile> ready =
         poller.poll(
             () -> {
               long seconds = (poller.nanoTime() - startNanos) / 1_000_000_000L;
@@ -201,9 +201,9 @@ public final class StartCommand implements Callable<Integer> {
   }
 
   /** The file of the cluster that was started here, not one of an earlier cluster. */
-  private static Optional<ClusterFile> written(Path directory, long pid, long startMillis) {
+  private static Optional<ProcessFile> written(Path directory, long pid, long startMillis) {
     try {
-      return ClusterFile.read(directory)
+      return ProcessFile.read(directory)
           .filter(file -> file.launcherPid() == pid || file.startedMillis() >= startMillis);
     } catch (CommandFailure e) {
       return Optional.empty(); // damaged, and soon replaced

@@ -19,7 +19,7 @@ class RunningLauncherTest {
 
   private void writeFile(long pid) throws IOException {
     Files.writeString(
-        directory.resolve(ClusterFile.NAME),
+        directory.resolve(ProcessFile.NAME),
         "{\"cluster\":\"c\",\"version\":\"1\",\"launcherPid\":"
             + pid
             + ",\"processes\":false,\"startedMillis\":1,\"configuration\":\"f\",\"nodes\":[],"

@@ -35,9 +35,9 @@ class SupervisorTest {
       assertThat(run.err())
           .contains("ended with exit code 1", "with: false node --cluster", "with: false balancer");
       assertThat(signals.await()).isEqualTo(Supervisor.ALL_ENDED);
-      assertThat(ClusterFile.read(temp).orElseThrow().processes()).isTrue();
+      assertThat(ProcessFile.read(temp).orElseThrow().processes()).isTrue();
     }
 
-    assertThat(ClusterFile.read(temp)).isEmpty();
+    assertThat(ProcessFile.read(temp)).isEmpty();
   }
 }

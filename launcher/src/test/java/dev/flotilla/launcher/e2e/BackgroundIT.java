@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.FreePorts;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ class BackgroundIT {
   }
 
   private long supervisor() {
-    return ClusterFile.read(data()).orElseThrow().launcherPid();
+    return ProcessFile.read(data()).orElseThrow().launcherPid();
   }
 
   @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.data.KvClient;
 import java.io.IOException;
 import java.net.URI;
@@ -368,7 +368,7 @@ final class DashboardIT {
   private static long pid(String node) {
     return cluster.file().nodes().stream()
         .filter(entry -> entry.name().equals(node))
-        .mapToLong(ClusterFile.NodeEntry::pid)
+        .mapToLong(ProcessFile.NodeEntry::pid)
         .findFirst()
         .orElseThrow();
   }

@@ -6,7 +6,7 @@ import dev.flotilla.client.FlotillaException;
 import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.Watch;
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class EtcdFailoverIT {
     try (TestCluster cluster =
         TestCluster.start(temp.resolve("data"), "--processes", "--groups", "1")) {
       List<String> nodes =
-          cluster.file().nodes().stream().map(ClusterFile.NodeEntry::grpc).toList();
+          cluster.file().nodes().stream().map(ProcessFile.NodeEntry::grpc).toList();
       String etcd = cluster.file().balancer().etcd();
       try (FlotillaClient client =
               SuiteSecurity.client(nodes.toArray(new String[0]))
@@ -80,7 +80,7 @@ class EtcdFailoverIT {
             TestCluster.start(temp.resolve("data"), "--processes", "--groups", "1");
         Candidates candidates =
             new Candidates(
-                10, cluster.file().nodes().stream().map(ClusterFile.NodeEntry::grpc).toList())) {
+                10, cluster.file().nodes().stream().map(ProcessFile.NodeEntry::grpc).toList())) {
       long beginNanos = System.nanoTime();
       for (int kill = 1; kill <= KILLS; kill++) {
         String leader = cluster.awaitLeaderOf("etcd");

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ class GreedyCallersIT {
   private void smallClientsAreServed(TestReporter figures, long maxMib, String... arguments)
       throws IOException {
     try (TestCluster cluster = TestCluster.start(directory.resolve("data"), arguments)) {
-      ClusterFile before = cluster.file();
+      ProcessFile before = cluster.file();
       CheckedTraffic traffic = new CheckedTraffic(cluster.balancer());
       GreedyCallers greedy = new GreedyCallers(cluster.balancer()).writeValues();
       long readBytes;
@@ -101,9 +101,9 @@ class GreedyCallersIT {
         .until(() -> System.nanoTime() >= until);
   }
 
-  private static Map<String, Long> peakMemoryMib(ClusterFile file) throws IOException {
+  private static Map<String, Long> peakMemoryMib(ProcessFile file) throws IOException {
     Map<String, Long> peaks = new TreeMap<>();
-    for (ClusterFile.NodeEntry node : file.nodes()) {
+    for (ProcessFile.NodeEntry node : file.nodes()) {
       peaks.put(file.processes() ? node.name() : "all", peakMemoryMib(node.pid()));
     }
     peaks.put(file.processes() ? "balancer" : "all", peakMemoryMib(file.balancer().pid()));

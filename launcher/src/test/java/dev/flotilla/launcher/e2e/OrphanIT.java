@@ -2,7 +2,7 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +21,7 @@ class OrphanIT {
     try (TestCluster cluster =
         TestCluster.start(
             directory.resolve("data"), "--processes", "--groups", "1", "--nodes-per-group", "1")) {
-      ClusterFile file = cluster.file();
+      ProcessFile file = cluster.file();
       List<Long> children = new ArrayList<>();
       file.nodes().forEach(node -> children.add(node.pid()));
       children.add(file.balancer().pid());

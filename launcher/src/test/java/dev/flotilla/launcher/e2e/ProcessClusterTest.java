@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.SuiteAdmin;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -62,9 +62,9 @@ class ProcessClusterTest {
   @Test
   @Order(2)
   void theClusterFileNamesEveryProcess() {
-    ClusterFile file = cluster.file();
+    ProcessFile file = cluster.file();
     assertThat(file.nodes()).hasSize(3).allMatch(node -> node.pid() > 0);
-    assertThat(file.nodes()).extracting(ClusterFile.NodeEntry::pid).doesNotHaveDuplicates();
+    assertThat(file.nodes()).extracting(ProcessFile.NodeEntry::pid).doesNotHaveDuplicates();
     assertThat(file.balancer().pid()).isPositive();
     assertThat(file.launcherPid()).isPositive();
   }
@@ -145,11 +145,11 @@ class ProcessClusterTest {
   @Test
   @Order(6)
   void ctrlCEndsTheClusterInUnderFiveSecondsWithZero() throws IOException, InterruptedException {
-    ClusterFile before = cluster.file();
+    ProcessFile before = cluster.file();
     long beganNanos = System.nanoTime();
     assertThat(cluster.interrupt()).isZero();
     assertThat(Duration.ofNanos(System.nanoTime() - beganNanos)).isLessThan(Duration.ofSeconds(5));
-    assertThat(ClusterFile.read(cluster.directory())).isEmpty();
+    assertThat(ProcessFile.read(cluster.directory())).isEmpty();
     assertThat(before.nodes())
         .noneMatch(node -> ProcessHandle.of(node.pid()).filter(ProcessHandle::isAlive).isPresent());
   }

@@ -4,7 +4,7 @@ import dev.flotilla.client.cluster.ClusterView;
 import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.launcher.cluster.ClusterFile;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.Overrides;
@@ -120,8 +120,8 @@ final class TestCluster implements AutoCloseable {
     return file().balancer().http();
   }
 
-  ClusterFile file() {
-    return ClusterFile.read(directory)
+  ProcessFile file() {
+    return ProcessFile.read(directory)
         .orElseThrow(() -> new IllegalStateException("no cluster.json"));
   }
 
@@ -131,7 +131,7 @@ final class TestCluster implements AutoCloseable {
 
   /** How every node is, by what it says itself. */
   ClusterView view(boolean stateHash) {
-    return admin.view(file().nodes().stream().map(ClusterFile.NodeEntry::grpc).toList(), stateHash);
+    return admin.view(file().nodes().stream().map(ProcessFile.NodeEntry::grpc).toList(), stateHash);
   }
 
   /** A page of a node's HTTP port; empty unless the answer is 200. */
@@ -206,7 +206,7 @@ final class TestCluster implements AutoCloseable {
     return view.nodes().stream().allMatch(ClusterView.Node::answers);
   }
 
-  private ClusterFile.NodeEntry node(String name) {
+  private ProcessFile.NodeEntry node(String name) {
     return file().nodes().stream()
         .filter(entry -> entry.name().equals(name))
         .findFirst()
@@ -220,9 +220,9 @@ final class TestCluster implements AutoCloseable {
 
   /** {@code kill -9} of the nine nodes and the balancer, as near to at once as it gets. */
   void killAll() {
-    ClusterFile file = file();
+    ProcessFile file = file();
     List<Long> pids =
-        new ArrayList<>(file.nodes().stream().map(ClusterFile.NodeEntry::pid).toList());
+        new ArrayList<>(file.nodes().stream().map(ProcessFile.NodeEntry::pid).toList());
     pids.add(file.balancer().pid());
     List<ProcessHandle> killed = pids.stream().map(this::ours).toList();
     killed.forEach(ProcessHandle::destroyForcibly);
@@ -263,7 +263,7 @@ final class TestCluster implements AutoCloseable {
 
   /** {@code flotilla node --name …}, as a person would restart a killed node. */
   void startNode(String name) throws IOException {
-    ClusterFile file = file();
+    ProcessFile file = file();
     startedByHand.add(
         process(
                 List.of(

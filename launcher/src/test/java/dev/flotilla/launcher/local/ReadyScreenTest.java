@@ -2,8 +2,8 @@ package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.ClusterFile;
-import dev.flotilla.launcher.cluster.ClusterFile.BalancerEntry;
+import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.cluster.ProcessFile.BalancerEntry;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.config.LocalLayout;
 import java.nio.file.Path;
@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 
 class ReadyScreenTest {
   private static String shown(BalancerEntry balancer) {
-    ClusterFile file =
-        new ClusterFile(
+    ProcessFile file =
+        new ProcessFile(
             "c", "1", 1, false, 1, "f", List.of(), List.of(), balancer, List.of(), null);
     CommandRun run = new CommandRun();
     new ReadyScreen(file, Path.of("/d")).print(run.terminal, "Ready", null);

@@ -5,7 +5,7 @@ import java.util.List;
 /** An instruction from a replica to its node, which carries them out in order. */
 public sealed interface Effect {
 
-  enum Durability {
+  enum SendTiming {
     /** At once, in parallel with this node's own disk writes. */
     IMMEDIATE,
     /** Only after every Append and PersistHardState emitted before it is on disk. */
@@ -18,10 +18,10 @@ public sealed interface Effect {
    */
   record Append(List<Entry> entries) implements Effect {}
 
-  /** Writes term and vote, in one order with the entries (H13). */
+  /** Writes term and vote. These writes and Appends reach the disk in the order emitted (H13). */
   record PersistHardState(HardState hardState) implements Effect {}
 
-  record Send(Message message, Durability when) implements Effect {}
+  record Send(Message message, SendTiming when) implements Effect {}
 
   /** Entries up to {@code index} are committed and on this node's disk: apply them. */
   record ApplyUpTo(long index) implements Effect {}
@@ -61,8 +61,8 @@ public sealed interface Effect {
   record SnapshotNeeded(int peer) implements Effect {}
 
   /**
-   * Replaces state and log by the received snapshot: first write the base to the log, which empties
-   * it, then install the snapshot into the state machine.
+   * Replaces state and log by the received snapshot: first reset the log to start after {@code
+   * base}, then install the snapshot into the state machine.
    */
   record InstallSnapshot(SnapshotMeta base) implements Effect {}
 
@@ -76,8 +76,8 @@ public sealed interface Effect {
   record TransferEnded(int newLeader, String reason) implements Effect {}
 
   /**
-   * A message came from a replica of {@code node} that is not the registered one (H50). Emitted
-   * once per replica, and at a limited rate when several alternate.
+   * The incarnation of {@code node} differs from the one in the membership (H50). Emitted once per
+   * incarnation, and at a limited rate when messages alternate between incarnations.
    *
    * @param registered the incarnation in the membership
    * @param incarnation the sender's
@@ -97,7 +97,7 @@ public sealed interface Effect {
   record LogDiffers(int node, long index) implements Effect {}
 
   /** This replica's log differs from a quorum's. It must discard its log, state and identity. */
-  record LogRefuted(long index) implements Effect {}
+  record LogDiffersFromQuorum(long index) implements Effect {}
 
   record MembershipChanged(Membership membership, long index) implements Effect {}
 }

@@ -53,7 +53,7 @@ final class LogComparison {
   private void onVerdict(LogDiffers verdict) {
     // Act only on a mismatch seen locally: one forged message must not destroy the log.
     if (verdict.from() == replica.leader && refusedTerm == replica.term()) {
-      replica.out.emit(new Effect.LogRefuted(refusedIndex));
+      replica.out.emit(new Effect.LogDiffersFromQuorum(refusedIndex));
     }
   }
 
@@ -74,7 +74,7 @@ final class LogComparison {
     if (replica.committedInTerm()) {
       replica.out.sendNow(new LogDiffers(replica.self, progress.node, replica.term(), index));
     } else if (replica.quorum().holds(this::refusesOlderEntries)) {
-      replica.out.emit(new Effect.LogRefuted(index));
+      replica.out.emit(new Effect.LogDiffersFromQuorum(index));
     }
   }
 

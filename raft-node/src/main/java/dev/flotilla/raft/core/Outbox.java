@@ -1,6 +1,6 @@
 package dev.flotilla.raft.core;
 
-import dev.flotilla.raft.core.Effect.Durability;
+import dev.flotilla.raft.core.Effect.SendTiming;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +30,11 @@ final class Outbox {
 
   /** Only for messages of an elected leader: its term and vote have been on disk since it won. */
   void sendNow(Message message) {
-    emit(new Effect.Send(message, Durability.IMMEDIATE));
+    emit(new Effect.Send(message, SendTiming.IMMEDIATE));
   }
 
   void sendWhenDurable(Message message) {
-    emit(new Effect.Send(message, Durability.AFTER_DURABLE));
+    emit(new Effect.Send(message, SendTiming.AFTER_DURABLE));
   }
 
   void persistHardState() {

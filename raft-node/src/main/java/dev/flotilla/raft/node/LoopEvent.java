@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Requests and events from outside the node, except peers' messages and client requests. */
+/**
+ * Admin requests, leader lookups and peer disconnects. Raft messages and client requests arrive
+ * separately.
+ */
 sealed interface LoopEvent {
 
   record PeerDisconnected(int node) implements LoopEvent {}

@@ -68,7 +68,7 @@ public final class PeerOutbox {
    */
   void add(int group, Effect.Send send, long incarnation, long groupMillis) {
     Message message = send.message();
-    boolean now = send.when() == Effect.Durability.IMMEDIATE;
+    boolean now = send.when() == Effect.SendTiming.IMMEDIATE;
     Pending pending =
         (now ? immediate : afterDurable).computeIfAbsent(message.to(), peer -> new Pending());
     pending.batch.addMessages(MessageCodec.encode(group, message, incarnation, groupMillis));

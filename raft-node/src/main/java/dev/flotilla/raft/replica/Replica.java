@@ -383,7 +383,7 @@ public final class Replica implements Effects {
       case Effect.UnknownPeerHeard heard -> events.unknownPeer(heard, term);
       case Effect.RemovalLearned learned -> events.removed(learned, term);
       case Effect.LogDiffers differs -> events.logDiffers(differs, term);
-      case Effect.LogRefuted refuted -> throw folder.markLogRefuted(refuted.index());
+      case Effect.LogDiffersFromQuorum refuted -> throw folder.markLogRefuted(refuted.index());
       case Effect.MembershipChanged changed -> {
         members.changed(changed.index());
         publishLeadership();

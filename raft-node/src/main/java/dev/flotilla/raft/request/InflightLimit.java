@@ -18,7 +18,9 @@ public final class InflightLimit {
     this.maxBytes = maxBytes;
   }
 
-  /** Only the loop adds, so check and addition cannot race. */
+  /**
+   * Only the node's event loop calls this, so the counts cannot grow between check and increment.
+   */
   boolean tryAdd(int size) {
     if (requests.get() >= maxRequests || bytes.get() + size > maxBytes) {
       return false;

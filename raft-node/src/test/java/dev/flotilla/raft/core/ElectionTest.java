@@ -5,10 +5,10 @@ import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.raft.core.Effect.Durability;
 import dev.flotilla.raft.core.Effect.PersistHardState;
 import dev.flotilla.raft.core.Effect.RoleChanged;
 import dev.flotilla.raft.core.Effect.Send;
+import dev.flotilla.raft.core.Effect.SendTiming;
 import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.Heartbeat;
 import dev.flotilla.raft.core.Message.HeartbeatReply;
@@ -29,15 +29,15 @@ class ElectionTest {
     TestReplica replica = TestReplica.of(1, 1, 2, 3);
     assertThat(replica.tickAtDeadline())
         .containsExactly(
-            new Send(new PreVoteRequest(1, 2, 1, 0, 0), Durability.AFTER_DURABLE),
-            new Send(new PreVoteRequest(1, 3, 1, 0, 0), Durability.AFTER_DURABLE),
+            new Send(new PreVoteRequest(1, 2, 1, 0, 0), SendTiming.AFTER_DURABLE),
+            new Send(new PreVoteRequest(1, 3, 1, 0, 0), SendTiming.AFTER_DURABLE),
             new RoleChanged(Role.PRE_CANDIDATE, 0, 0));
     assertThat(replica.receive(new PreVoteReply(2, 1, 1, true)))
         .as("H11: requests wait for the vote for itself")
         .containsExactly(
             new PersistHardState(new HardState(1, 1)),
-            new Send(new VoteRequest(1, 2, 1, 0, 0, false), Durability.AFTER_DURABLE),
-            new Send(new VoteRequest(1, 3, 1, 0, 0, false), Durability.AFTER_DURABLE),
+            new Send(new VoteRequest(1, 2, 1, 0, 0, false), SendTiming.AFTER_DURABLE),
+            new Send(new VoteRequest(1, 3, 1, 0, 0, false), SendTiming.AFTER_DURABLE),
             new RoleChanged(Role.CANDIDATE, 1, 0));
     assertThat(replica.sync()).isEmpty();
     List<Effect> won = replica.receive(new VoteReply(3, 1, 1, true));
@@ -46,8 +46,8 @@ class ElectionTest {
     assertThat(won)
         .containsExactly(
             new Effect.Append(List.of(noop)),
-            new Send(new AppendEntries(1, 2, 1, 0, 0, 1, 0, List.of(noop)), Durability.IMMEDIATE),
-            new Send(new AppendEntries(1, 3, 1, 0, 0, 1, 0, List.of(noop)), Durability.IMMEDIATE),
+            new Send(new AppendEntries(1, 2, 1, 0, 0, 1, 0, List.of(noop)), SendTiming.IMMEDIATE),
+            new Send(new AppendEntries(1, 3, 1, 0, 0, 1, 0, List.of(noop)), SendTiming.IMMEDIATE),
             new RoleChanged(Role.LEADER, 1, 1));
   }
 
@@ -71,7 +71,7 @@ class ElectionTest {
     assertThat(replica.receive(new VoteRequest(2, 1, 5, 0, 0, false)))
         .containsExactly(
             new PersistHardState(new HardState(5, 2)),
-            new Send(new VoteReply(1, 2, 5, true), Durability.AFTER_DURABLE),
+            new Send(new VoteReply(1, 2, 5, true), SendTiming.AFTER_DURABLE),
             new RoleChanged(Role.FOLLOWER, 5, 0));
   }
 

@@ -4,9 +4,9 @@ import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.raft.core.Effect.Durability;
 import dev.flotilla.raft.core.Effect.Refusal;
 import dev.flotilla.raft.core.Effect.Send;
+import dev.flotilla.raft.core.Effect.SendTiming;
 import dev.flotilla.raft.core.Effect.TransferEnded;
 import dev.flotilla.raft.core.Message.Heartbeat;
 import dev.flotilla.raft.core.Message.HeartbeatReply;
@@ -20,7 +20,7 @@ class LeadershipTransferTest {
   void h51ALevelTargetIsToldAtOnceAndTheLeaderReportsItsSuccessor() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     assertThat(leader.step(new Input.TransferLeadership(3)))
-        .containsExactly(new Send(new TimeoutNow(1, 3, 1, 1), Durability.IMMEDIATE));
+        .containsExactly(new Send(new TimeoutNow(1, 3, 1, 1), SendTiming.IMMEDIATE));
     leader.receive(new VoteRequest(3, 1, 2, 1, 1, true));
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
     leader.take();
@@ -117,7 +117,7 @@ class LeadershipTransferTest {
     leader.acknowledge(3, 2);
     leader.take();
     assertThat(leader.step(new Input.TransferLeadership(0)))
-        .containsExactly(new Send(new TimeoutNow(1, 3, 1, 2), Durability.IMMEDIATE));
+        .containsExactly(new Send(new TimeoutNow(1, 3, 1, 2), SendTiming.IMMEDIATE));
   }
 
   @Test

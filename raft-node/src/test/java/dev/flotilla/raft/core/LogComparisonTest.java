@@ -92,7 +92,7 @@ final class LogComparisonTest {
     follower.receive(append(1, OTHER_CHAIN));
     assertThat(follower.receive(new LogDiffers(3, 1, 1, 1))).as("not its leader").isEmpty();
     assertThat(follower.receive(new LogDiffers(2, 1, 1, 1)))
-        .containsExactly(new Effect.LogRefuted(1));
+        .containsExactly(new Effect.LogDiffersFromQuorum(1));
   }
 
   @Test
@@ -119,8 +119,10 @@ final class LogComparisonTest {
     TestReplica leader = new TestReplica(1, log, TestReplica.OPTIONS);
     leader.winElection(2);
     leader.sync();
-    assertThat(only(leader.receive(new LogDiffers(2, 1, 2, 1)), Effect.LogRefuted.class)).isEmpty();
-    assertThat(leader.receive(new LogDiffers(3, 1, 2, 1))).contains(new Effect.LogRefuted(1));
+    assertThat(only(leader.receive(new LogDiffers(2, 1, 2, 1)), Effect.LogDiffersFromQuorum.class))
+        .isEmpty();
+    assertThat(leader.receive(new LogDiffers(3, 1, 2, 1)))
+        .contains(new Effect.LogDiffersFromQuorum(1));
   }
 
   /** Only the leader of a term makes its entries, so a replica that has others is wrong. */
@@ -129,7 +131,8 @@ final class LogComparisonTest {
     TestReplica leader = TestReplica.leaderOfThree();
     leader.sync();
     leader.receive(new LogDiffers(2, 1, 1, 1));
-    assertThat(only(leader.receive(new LogDiffers(3, 1, 1, 1)), Effect.LogRefuted.class)).isEmpty();
+    assertThat(only(leader.receive(new LogDiffers(3, 1, 1, 1)), Effect.LogDiffersFromQuorum.class))
+        .isEmpty();
   }
 
   /** H19. If the leader stopped, the follower could win the election and keep them. */

@@ -5,8 +5,8 @@ import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.raft.core.Effect.Durability;
 import dev.flotilla.raft.core.Effect.Send;
+import dev.flotilla.raft.core.Effect.SendTiming;
 import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.AppendEntriesReply;
 import dev.flotilla.raft.core.Message.Heartbeat;
@@ -32,8 +32,8 @@ class ReplicationTest {
         .containsExactly(
             new Effect.Append(sent),
             new Effect.ProposalAccepted(77, 2, 1),
-            new Send(new AppendEntries(1, 2, 1, 1, 1, chain, 1, sent), Durability.IMMEDIATE),
-            new Send(new AppendEntries(1, 3, 1, 1, 1, chain, 1, sent), Durability.IMMEDIATE));
+            new Send(new AppendEntries(1, 2, 1, 1, 1, chain, 1, sent), SendTiming.IMMEDIATE),
+            new Send(new AppendEntries(1, 3, 1, 1, 1, chain, 1, sent), SendTiming.IMMEDIATE));
   }
 
   @Test
@@ -307,7 +307,7 @@ class ReplicationTest {
     List<Effect> effects = follower.append(2, 1, 0, 0, 0, 1, 1);
     assertThat(effects)
         .contains(
-            new Send(new AppendEntriesReply(1, 2, 1, true, 2, 0, 0, 0), Durability.AFTER_DURABLE));
+            new Send(new AppendEntriesReply(1, 2, 1, true, 2, 0, 0, 0), SendTiming.AFTER_DURABLE));
   }
 
   @Test

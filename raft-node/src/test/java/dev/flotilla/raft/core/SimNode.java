@@ -362,9 +362,9 @@ final class SimNode {
         logTerms.headMap(compacted.base().index(), true).clear();
         unsynced.add(compacted);
       }
-      case Effect.Send(Message message, Effect.Durability when) -> {
+      case Effect.Send(Message message, Effect.SendTiming when) -> {
         requireWritesBefore(message);
-        if (when == Effect.Durability.IMMEDIATE) {
+        if (when == Effect.SendTiming.IMMEDIATE) {
           send(message);
         } else {
           held.add(message);
@@ -390,7 +390,8 @@ final class SimNode {
       case Effect.UnknownPeerHeard heard -> cluster.mark("unknown peer heard");
       case Effect.RemovalLearned learned -> cluster.mark("removal learned");
       case Effect.LogDiffers differs -> throw new AssertionError("n" + id + ": " + differs);
-      case Effect.LogRefuted refuted -> throw new AssertionError("n" + id + ": " + refuted);
+      case Effect.LogDiffersFromQuorum refuted ->
+          throw new AssertionError("n" + id + ": " + refuted);
       case Effect.MembershipChanged changed -> {
         markSteps(changed.membership());
         effective = changed.membership();

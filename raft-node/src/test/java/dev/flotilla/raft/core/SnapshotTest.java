@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.raft.core.Effect.Compacted;
-import dev.flotilla.raft.core.Effect.Durability;
 import dev.flotilla.raft.core.Effect.InstallSnapshot;
 import dev.flotilla.raft.core.Effect.Send;
+import dev.flotilla.raft.core.Effect.SendTiming;
 import dev.flotilla.raft.core.Effect.SnapshotNeeded;
 import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.AppendEntriesReply;
@@ -191,7 +191,7 @@ class SnapshotTest {
     assertThat(follower.step(new Input.SnapshotReceived(2, 2, AT_TEN)))
         .containsExactly(
             new InstallSnapshot(AT_TEN),
-            new Send(new AppendEntriesReply(1, 2, 2, true, 10, 0, 0, 0), Durability.AFTER_DURABLE),
+            new Send(new AppendEntriesReply(1, 2, 2, true, 10, 0, 0, 0), SendTiming.AFTER_DURABLE),
             new Effect.MembershipChanged(AT_TEN.membership(), 10));
     assertThat(follower.status().lastTerm()).isEqualTo(2);
     assertThat(follower.status().commitIndex()).isEqualTo(10);
@@ -247,7 +247,7 @@ class SnapshotTest {
     SnapshotMeta old = new SnapshotMeta(2, 1, voters(1, 2, 3));
     assertThat(follower.step(new Input.SnapshotReceived(2, 1, old)))
         .containsExactly(
-            new Send(new AppendEntriesReply(1, 2, 1, true, 3, 0, 0, 0), Durability.AFTER_DURABLE));
+            new Send(new AppendEntriesReply(1, 2, 1, true, 3, 0, 0, 0), SendTiming.AFTER_DURABLE));
   }
 
   @Test
@@ -265,7 +265,7 @@ class SnapshotTest {
     SnapshotMeta inside = new SnapshotMeta(3, 1, voters(1, 2, 3));
     assertThat(follower.step(new Input.SnapshotReceived(2, 1, inside)))
         .containsExactly(
-            new Send(new AppendEntriesReply(1, 2, 1, true, 3, 0, 0, 0), Durability.AFTER_DURABLE),
+            new Send(new AppendEntriesReply(1, 2, 1, true, 3, 0, 0, 0), SendTiming.AFTER_DURABLE),
             new Effect.ApplyUpTo(3));
     assertThat(follower.status().base().index()).isZero();
   }

@@ -1,6 +1,6 @@
 package dev.flotilla.raft.core;
 
-import dev.flotilla.raft.core.Effect.Durability;
+import dev.flotilla.raft.core.Effect.SendTiming;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -217,7 +217,7 @@ final class TestReplica {
   static List<Message> sent(List<Effect> effects) {
     List<Message> messages = new ArrayList<>();
     for (Effect effect : effects) {
-      if (effect instanceof Effect.Send(Message message, Durability when)) {
+      if (effect instanceof Effect.Send(Message message, SendTiming when)) {
         messages.add(message);
       }
     }

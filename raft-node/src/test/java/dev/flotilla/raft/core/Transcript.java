@@ -1,6 +1,6 @@
 package dev.flotilla.raft.core;
 
-import dev.flotilla.raft.core.Effect.Durability;
+import dev.flotilla.raft.core.Effect.SendTiming;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -253,7 +253,7 @@ final class Transcript {
           next.add(new Input.HardStateDurable(persist.hardState()));
         }
         case Effect.Send send -> {
-          if (send.when() == Durability.IMMEDIATE) {
+          if (send.when() == SendTiming.IMMEDIATE) {
             network.add(new Packet(send.message(), node.identity.incarnation()));
           } else {
             afterDurable.add(send.message());

@@ -104,7 +104,7 @@ final class Wording {
       case Effect.MembershipChanged e -> "uses " + of(e.membership());
       case Effect.UnknownPeerHeard e -> "ignores n" + e.node() + ": not the registered replica";
       case Effect.LogDiffers e -> "n" + e.node() + " has another log at " + e.index();
-      case Effect.LogRefuted e -> "a quorum has another log at " + e.index();
+      case Effect.LogDiffersFromQuorum e -> "a quorum has another log at " + e.index();
       case Effect.RemovalLearned e -> "learns that it was removed at " + e.index();
       case Effect.Send e -> "";
       case Effect.ApplyUpTo e -> "";

@@ -247,12 +247,12 @@ public final class Host {
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
     } catch (HostDisk.PowerCut e) {
-      clock.endOfPass();
+      clock.takeBlockedNanos();
       world.trace().note(id, "power cut while starting");
       startLater();
       return;
     } catch (IOException | RuntimeException e) {
-      clock.endOfPass();
+      clock.takeBlockedNanos();
       world.observer().ended(this, "could not start: " + e);
       disk.kill();
       if (impaired && !hasStorageFault()) {
@@ -261,7 +261,7 @@ public final class Host {
       startLater();
       return;
     }
-    long from = world.timeline().nowNanos() + clock.endOfPass();
+    long from = world.timeline().nowNanos() + clock.takeBlockedNanos();
     SimulatedAgent loop = new SimulatedAgent(this, LOOP, id * 10L + 1, from, runtime.loop()::pass);
     SimulatedAgent applier =
         new SimulatedAgent(this, "applier", id * 10L + 2, from, runtime.applier()::pass);

@@ -61,7 +61,7 @@ public final class HostClock implements Clock {
   }
 
   /** Returns and resets the current pass's total delay. */
-  long endOfPass() {
+  long takeBlockedNanos() {
     long waited = waitedNanos;
     waitedNanos = 0;
     return waited;

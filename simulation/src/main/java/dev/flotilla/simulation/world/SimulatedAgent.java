@@ -13,7 +13,7 @@ final class SimulatedAgent {
 
   private final Host host;
   private final String name;
-  private final long purpose;
+  private final long randomStream;
   private final LongSupplier pass;
   private long scheduledNanos = Long.MAX_VALUE;
   private long busyUntilNanos;
@@ -23,21 +23,23 @@ final class SimulatedAgent {
 
   /**
    * @param fromNanos earliest time of the first pass
+   * @param pass runs one iteration and returns the nanoseconds until the next, or {@code
+   *     Long.MAX_VALUE} for none
    */
-  SimulatedAgent(Host host, String name, long purpose, long fromNanos, LongSupplier pass) {
+  SimulatedAgent(Host host, String name, long randomStream, long fromNanos, LongSupplier pass) {
     this.busyUntilNanos = fromNanos;
     this.host = host;
     this.name = name;
-    this.purpose = purpose;
+    this.randomStream = randomStream;
     this.pass = pass;
   }
 
   /** Schedules a pass after a random delay, as an operating system would. */
   void wake() {
-    long roll = host.world().random().roll(purpose, wakes++);
+    long roll = host.world().random().roll(randomStream, wakes++);
     schedule(
         host.world().timeline().nowNanos()
-            + DeterministicRandom.below(roll, host.world().settings().hiccupNanos()));
+            + DeterministicRandom.below(roll, host.world().settings().maxWakeDelayNanos()));
   }
 
   void end() {
@@ -65,7 +67,7 @@ final class SimulatedAgent {
       return;
     }
     long delay = host.pass(name, pass);
-    long waited = host.clock().endOfPass();
+    long waited = host.clock().takeBlockedNanos();
     busyUntilNanos = now + waited + PASS_NANOS;
     if (delay != Long.MAX_VALUE) {
       schedule(delay > Long.MAX_VALUE - now ? Long.MAX_VALUE - 1 : now + waited + delay);

@@ -18,5 +18,5 @@ public interface WorldSettings {
   long driftPerMillion(int node);
 
   /** Maximum time that a thread with work waits for a processor. */
-  long hiccupNanos();
+  long maxWakeDelayNanos();
 }

@@ -445,7 +445,7 @@ enum Focus {
           faults,
           CHAOS_MILLIS,
           drawn.driftPerMillion(),
-          drawn.hiccupNanos(),
+          drawn.maxWakeDelayNanos(),
           drawn.restartMillis());
     }
   }

@@ -71,7 +71,7 @@ public final class EtcdServer implements AutoCloseable {
       Network network,
       MeterRegistry registry)
       throws IOException {
-    List<Route> routes = new ArrayList<>(Pages.routes(etcd));
+    List<Route> routes = new ArrayList<>(StatusEndpoints.routes(etcd));
     routes.addAll(JsonGateway.routes(services));
     HttpConnections http =
         new HttpConnections(options, new Routes(routes, JsonErrors::of), gate, registry);

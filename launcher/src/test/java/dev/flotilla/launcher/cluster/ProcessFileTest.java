@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.cluster.ClusterFile.BalancerEntry;
-import dev.flotilla.launcher.cluster.ClusterFile.NodeEntry;
+import dev.flotilla.launcher.cluster.ProcessFile.BalancerEntry;
+import dev.flotilla.launcher.cluster.ProcessFile.NodeEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,11 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ClusterFileTest {
+class ProcessFileTest {
   @TempDir Path directory;
 
-  private static ClusterFile file(long pid) {
-    return new ClusterFile(
+  private static ProcessFile file(long pid) {
+    return new ProcessFile(
         "c",
         "1",
         42,
@@ -36,14 +36,14 @@ class ClusterFileTest {
   @Test
   void whatIsWrittenIsRead() throws IOException {
     file(7).write(directory);
-    assertThat(ClusterFile.read(directory)).contains(file(7));
+    assertThat(ProcessFile.read(directory)).contains(file(7));
   }
 
   @Test
   void aLaterWriteReplacesTheFileWhole() throws IOException {
     file(7).write(directory);
     file(8).write(directory);
-    assertThat(ClusterFile.read(directory).orElseThrow().nodes().getFirst().pid()).isEqualTo(8);
+    assertThat(ProcessFile.read(directory).orElseThrow().nodes().getFirst().pid()).isEqualTo(8);
     try (var entries = Files.list(directory)) {
       assertThat(entries)
           .extracting(path -> path.getFileName().toString())
@@ -53,10 +53,10 @@ class ClusterFileTest {
 
   @Test
   void noFileMeansNoCluster() throws IOException {
-    assertThat(ClusterFile.read(directory)).isEmpty();
+    assertThat(ProcessFile.read(directory)).isEmpty();
     file(7).write(directory);
-    ClusterFile.delete(directory);
-    assertThat(ClusterFile.read(directory)).isEmpty();
+    ProcessFile.delete(directory);
+    assertThat(ProcessFile.read(directory)).isEmpty();
   }
 
   @ParameterizedTest
@@ -69,7 +69,7 @@ class ClusterFileTest {
   @Test
   void aFileThatLacksAValueIsNamed() throws IOException {
     file(7).write(directory);
-    String whole = Files.readString(directory.resolve(ClusterFile.NAME));
+    String whole = Files.readString(directory.resolve(ProcessFile.NAME));
     for (String value : List.of("\"n1\"", "\"127.0.0.1:8080\"", "[ \"g1\" ]")) {
       assertThat(whole).contains(value);
       assertUnreadable(whole.replace(value, "null"));
@@ -83,9 +83,9 @@ class ClusterFileTest {
   }
 
   private void assertUnreadable(String text) throws IOException {
-    Files.writeString(directory.resolve(ClusterFile.NAME), text);
+    Files.writeString(directory.resolve(ProcessFile.NAME), text);
     assertThatExceptionOfType(CommandFailure.class)
-        .isThrownBy(() -> ClusterFile.read(directory))
+        .isThrownBy(() -> ProcessFile.read(directory))
         .withMessageContaining("cluster.json cannot be read");
   }
 }

@@ -29,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
  * @param nodeArguments arguments of each node besides the cluster file, as in {@code --set x=y}
  * @param certificates the certificate directory; null = no TLS
  */
-public record ClusterFile(
+public record ProcessFile(
     String cluster,
     String version,
     long launcherPid,
@@ -42,7 +42,7 @@ public record ClusterFile(
     List<String> nodeArguments,
     @Nullable String certificates) {
 
-  public ClusterFile {
+  public ProcessFile {
     requireAll(cluster, version, configuration, groups, nodes, balancer, nodeArguments);
     requireAll(nodes.toArray());
   }
@@ -111,10 +111,10 @@ public record ClusterFile(
   }
 
   /** Reads the file; empty when there is none. A killed cluster leaves its file behind. */
-  public static Optional<ClusterFile> read(Path dataDirectory) {
+  public static Optional<ProcessFile> read(Path dataDirectory) {
     Path file = dataDirectory.resolve(NAME);
     try {
-      ClusterFile found = JSON.readValue(SmallFile.read(file), ClusterFile.class);
+      ProcessFile found = JSON.readValue(SmallFile.read(file), ProcessFile.class);
       if (found == null) {
         throw new IOException("it contains only null");
       }

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** etcd's HTTP endpoints for health, version and metrics. */
-final class Pages {
+final class StatusEndpoints {
 
-  private Pages() {}
+  private StatusEndpoints() {}
 
   static List<Route> routes(EtcdServices etcd) {
     return List.of(
-        page("/health", Level.ANYONE, _ -> etcd.isHealthy().thenApply(Pages::health)),
+        page("/health", Level.ANYONE, _ -> etcd.isHealthy().thenApply(StatusEndpoints::health)),
         page("/version", Level.ANYONE, _ -> version()),
         page("/metrics", Level.OBSERVE, _ -> metrics(etcd)));
   }
@@ -30,7 +30,7 @@ final class Pages {
     return WebResponse.text(healthy ? 200 : 503, "{\"health\":\"" + healthy + "\"}");
   }
 
-  /** Clients parse the version's parts as numbers. */
+  /** Both versions must have the form x.y.z, because clients parse them. */
   private static CompletableFuture<WebResponse> version() {
     String version = EtcdServices.VERSION;
     return CompletableFuture.completedFuture(
