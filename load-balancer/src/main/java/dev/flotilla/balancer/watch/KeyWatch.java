@@ -93,7 +93,7 @@ public final class KeyWatch {
 
     @Override
     protected void compacted(long compactRevision) {
-      positions.remove(group);
+      // The old position stays until the client is told, so that a resumed watch tells it too.
       watchers.remove(group);
       join(group, true);
     }
@@ -131,7 +131,9 @@ public final class KeyWatch {
   }
 
   private void join(int group, MvccAnswer.Read now, boolean missed) {
-    long next = positions.computeIfAbsent(group, _ -> now.result().getRevision() + 1);
+    long next =
+        positions.compute(
+            group, (_, known) -> known == null || missed ? now.result().getRevision() + 1 : known);
     GroupWatcher watcher = new GroupWatcher(group, next);
     watchers.put(group, watcher);
     if (missed) {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.watch;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -7,6 +8,7 @@ import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.etcd.ManualEnvironment;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,11 +36,14 @@ final class KeyWatchTest {
 
   private final Map<Integer, LocalKeyspace> groups = Map.of(1, group(0), 2, group(1));
   private final ManualEnvironment world = new ManualEnvironment();
+  private Consumer<MvccRequest> afterRequest = _ -> {};
   private final KeyFeeds feeds =
       new KeyFeeds(
-          (request, options) ->
-              java.util.Objects.requireNonNull(groups.get(request.group()))
-                  .execute(request, options),
+          (request, options) -> {
+            var answer = requireNonNull(groups.get(request.group())).execute(request, options);
+            afterRequest.accept(request);
+            return answer;
+          },
           Stream.of(1, 2)
               .map(id -> new GroupView(id, "g" + id, GroupKind.KV, null, 0, 8_192, List.of()))
               .toList(),
@@ -59,7 +65,7 @@ final class KeyWatchTest {
 
   private void send(String key, Command command) {
     int slot = Slots.of(ByteString.copyFromUtf8(key).toByteArray());
-    java.util.Objects.requireNonNull(groups.get(1 + slot / (Slots.COUNT / 2)))
+    requireNonNull(groups.get(1 + slot / (Slots.COUNT / 2)))
         .command(command.toByteArray());
   }
 
@@ -221,6 +227,37 @@ final class KeyWatchTest {
     put("a1", "new", 0);
     world.run();
     assertThat(client.seen).containsExactly("a1=new");
+  }
+
+  @Test
+  void aClientThatReconnectsBeforeItIsToldIsToldThen() {
+    String inFirst = "{b}";
+    String inSecond = "{a}";
+    Client client = new Client();
+    watch("", client).close();
+    world.run();
+    for (int i = 0; i < 9_000; i++) {
+      put(inSecond, "x".repeat(1_000), 0);
+    }
+    LocalKeyspace second = requireNonNull(groups.get(2));
+    afterRequest =
+        request -> {
+          if (request.group() == 2) {
+            second.trouble(LocalKeyspace.Trouble.NO_LEADER);
+          }
+        };
+    KeyWatch watch = watch("", client);
+    put(inFirst, "new", 0);
+    world.run();
+    assertThat(client.seen).containsExactly(inFirst + "=new");
+    assertThat(client.missed).isZero();
+    watch.close();
+
+    afterRequest = _ -> {};
+    second.trouble(LocalKeyspace.Trouble.NONE);
+    watch("", client);
+    world.pass(SECOND);
+    assertThat(client.missed).isEqualTo(1);
   }
 
   @Test
