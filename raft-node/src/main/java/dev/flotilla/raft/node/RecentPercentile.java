@@ -1,49 +1,44 @@
 package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.DurationStat;
+import java.util.Arrays;
 
 /**
- * The 99th percentile of the durations recorded in the last {@value #WINDOW_SECONDS} to {@value
- * #TWO_WINDOWS_SECONDS} seconds, or since the last call if that was earlier. One thread only.
+ * The 99th percentile of the durations recorded in the last 30 to 60 seconds. The window is longer
+ * if calls are rare. Not thread-safe.
  */
 final class RecentPercentile {
-  static final int WINDOW_SECONDS = 30;
-  static final int TWO_WINDOWS_SECONDS = 2 * WINDOW_SECONDS;
-  private static final long WINDOW_NANOS = WINDOW_SECONDS * 1_000_000_000L;
+  private static final long ROTATION_NANOS = 30_000_000_000L;
 
   private final DurationStat stat;
-  private long[] older = new long[DurationStat.BUCKETS];
-  private long[] newer = new long[DurationStat.BUCKETS];
-  private long newerNanos;
+  private long[] countsAtWindowStart = new long[DurationStat.BUCKETS];
+  private long[] countsAtLastRotation = new long[DurationStat.BUCKETS];
+  private long lastRotationNanos;
 
   RecentPercentile(DurationStat stat, long nowNanos) {
     this.stat = stat;
-    this.newerNanos = nowNanos;
+    this.lastRotationNanos = nowNanos;
   }
 
-  /** In nanoseconds, interpolated within a power of two; 0 = nothing was recorded. */
+  /** In nanoseconds, interpolated within a histogram bucket; 0 = nothing was recorded. */
   long p99Nanos(long nowNanos) {
-    long[] now = new long[DurationStat.BUCKETS];
-    long count = 0;
-    for (int power = 0; power < now.length; power++) {
-      now[power] = stat.inBucket(power);
-      count += now[power] - older[power];
+    long[] counts = new long[DurationStat.BUCKETS];
+    Arrays.setAll(counts, stat::inBucket);
+    if (nowNanos - lastRotationNanos >= ROTATION_NANOS) {
+      countsAtWindowStart = countsAtLastRotation;
+      countsAtLastRotation = counts;
+      lastRotationNanos = nowNanos;
     }
-    double rank = 0.99 * count;
+    double rank = 0.99 * (Arrays.stream(counts).sum() - Arrays.stream(countsAtWindowStart).sum());
     double below = 0;
     long percentile = 0;
-    for (int power = 0; power < now.length - 1 && below < rank; power++) {
-      long here = now[power] - older[power];
-      if (here > 0) {
-        double share = Math.min(1, (rank - below) / here);
-        percentile = (long) ((1 + share) * (1L << power));
-        below += here;
+    for (int bucket = 0; bucket < counts.length - 1 && below < rank; bucket++) {
+      long inBucket = counts[bucket] - countsAtWindowStart[bucket];
+      if (inBucket > 0) {
+        double fraction = Math.min(1, (rank - below) / inBucket);
+        percentile = (long) ((1 + fraction) * (1L << bucket));
+        below += inBucket;
       }
-    }
-    if (nowNanos - newerNanos >= WINDOW_NANOS) {
-      older = newer;
-      newer = now;
-      newerNanos = nowNanos;
     }
     return percentile;
   }
