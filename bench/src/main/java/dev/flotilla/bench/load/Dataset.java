@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.flotilla.bench.driver.LoadOperation;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Deque;
 import java.util.SplittableRandom;
 
 /**
@@ -32,6 +34,9 @@ public final class Dataset {
   private final byte[] pool;
 
   private final BitSet acknowledged = new BitSet();
+  /** At most one for each connection. */
+  private final Deque<Integer> released = new ArrayDeque<>();
+
   private volatile int readable;
   private int next;
 
@@ -61,18 +66,26 @@ public final class Dataset {
   }
 
   /** The number of initial keys, numbered from 0. */
-  int loaded() {
+  int initialCount() {
     return loaded;
   }
 
   /** All keys numbered below this have been acknowledged, so reads must find them. */
-  int readable() {
+  int readableCount() {
     return readable;
   }
 
-  /** Allocates the number of a new key. Call {@link #acknowledge} once it is written. */
-  synchronized int claim() {
+  /** Allocates the number of a new key. Call {@link #acknowledge} or {@link #release} next. */
+  synchronized int allocate() {
+    if (!released.isEmpty()) {
+      return released.remove();
+    }
     return next < MAX_KEYS ? next++ : MAX_KEYS - 1;
+  }
+
+  /** Offers the key of a failed insert again: later keys become readable only after it. */
+  synchronized void release(int number) {
+    released.add(number);
   }
 
   synchronized void acknowledge(int number) {

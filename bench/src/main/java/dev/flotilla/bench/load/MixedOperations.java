@@ -1,9 +1,7 @@
 package dev.flotilla.bench.load;
 
 import dev.flotilla.bench.driver.LoadOperation;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,11 +25,9 @@ final class MixedOperations implements OperationSource {
   // is always the start of the key range.
   private final List<String> scanStarts = new ArrayList<>(List.of(""));
 
-  // By connection: the key that its operation inserts, and the key it reads in order to modify it.
+  // By connection: the key of its pending insert or read-modify-write.
   private final Map<Integer, Integer> inserting = new HashMap<>();
   private final Map<Integer, Integer> modifying = new HashMap<>();
-  // Inserts that failed and are tried again; at most one for each connection.
-  private final Deque<Integer> retries = new ArrayDeque<>();
 
   MixedOperations(Mix mix, Distribution distribution, Dataset data, SplittableRandom random) {
     this.mix = mix;
@@ -44,12 +40,12 @@ final class MixedOperations implements OperationSource {
   @Override
   public LoadOperation next(int connection) {
     return switch (mix.choose(random.nextInt(100))) {
-      case READ -> data.get(choose());
-      case UPDATE -> data.set(choose(), random);
+      case READ -> data.get(chooseKey());
+      case UPDATE -> data.set(chooseKey(), random);
       case INSERT -> {
-        int number = retries.isEmpty() ? data.claim() : retries.remove();
-        inserting.put(connection, number);
-        yield data.set(number, random);
+        int key = data.allocate();
+        inserting.put(connection, key);
+        yield data.set(key, random);
       }
       case SCAN ->
           new LoadOperation.Scan(
@@ -58,16 +54,16 @@ final class MixedOperations implements OperationSource {
               scanStarts.get(random.nextInt(scanStarts.size())),
               this::scanEnded);
       case MODIFY -> {
-        int number = choose();
-        modifying.put(connection, number);
-        yield data.get(number);
+        int key = chooseKey();
+        modifying.put(connection, key);
+        yield data.get(key);
       }
     };
   }
 
   /** Only LATEST includes inserted keys: a growing count would change ZIPFIAN's hot keys. */
-  private int choose() {
-    return chooser.next(latest ? data.readable() : data.loaded());
+  private int chooseKey() {
+    return chooser.next(latest ? data.readableCount() : data.initialCount());
   }
 
   @Override
@@ -87,8 +83,7 @@ final class MixedOperations implements OperationSource {
     modifying.remove(connection);
     Integer inserted = inserting.remove(connection);
     if (inserted != null) {
-      // Retried, because later keys become readable only after this insert is acknowledged.
-      retries.add(inserted);
+      data.release(inserted);
     }
   }
 

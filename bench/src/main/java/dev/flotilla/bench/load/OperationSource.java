@@ -53,7 +53,7 @@ public interface OperationSource {
 
         @Override
         public @Nullable LoadOperation next(int connection) {
-          if (!retries.isEmpty() || next >= data.loaded()) {
+          if (!retries.isEmpty() || next >= data.initialCount()) {
             return retries.poll();
           }
           int number = next;

@@ -86,21 +86,29 @@ class MixedOperationsTest {
   @Test
   void aFailedInsertIsTriedAgainBeforeAnythingAfterItIsRead() {
     OperationSource workload = workload(Mix.D);
-    LoadOperation insert = workload.next(0);
-    while (!(insert instanceof LoadOperation.Set)) {
-      workload.succeeded(0, 1);
-      insert = workload.next(0);
-    }
+    LoadOperation insert = nextInsert(workload);
     workload.failed(0, insert);
-    assertThat(data.readable()).isEqualTo(KEYS);
-    LoadOperation again = workload.next(0);
-    while (!(again instanceof LoadOperation.Set)) {
-      workload.succeeded(0, 1);
-      again = workload.next(0);
-    }
-    assertThat(again.key()).isEqualTo(insert.key());
+    assertThat(data.readableCount()).isEqualTo(KEYS);
+    assertThat(nextInsert(workload).key()).isEqualTo(insert.key());
     workload.succeeded(0, 1);
-    assertThat(data.readable()).isEqualTo(KEYS + 1);
+    assertThat(data.readableCount()).isEqualTo(KEYS + 1);
+  }
+
+  @Test
+  void theNextRunRepeatsAnInsertThatFailedAtTheEndOfTheLast() {
+    OperationSource first = workload(Mix.D);
+    LoadOperation failed = nextInsert(first);
+    first.failed(0, failed);
+    assertThat(nextInsert(workload(Mix.D)).key()).isEqualTo(failed.key());
+  }
+
+  private static LoadOperation nextInsert(OperationSource workload) {
+    LoadOperation next = workload.next(0);
+    while (!(next instanceof LoadOperation.Set)) {
+      workload.succeeded(0, 1);
+      next = workload.next(0);
+    }
+    return next;
   }
 
   @Test

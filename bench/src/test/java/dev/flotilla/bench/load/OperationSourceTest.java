@@ -82,12 +82,12 @@ class OperationSourceTest {
 
   @Test
   void aKeyIsReadableWhenItAndAllBeforeItAreAcknowledged() {
-    assertThat(List.of(data.claim(), data.claim(), data.claim())).containsExactly(50, 51, 52);
+    assertThat(List.of(data.allocate(), data.allocate(), data.allocate())).containsExactly(50, 51, 52);
     data.acknowledge(52);
     data.acknowledge(51);
-    assertThat(data.readable()).isEqualTo(50);
+    assertThat(data.readableCount()).isEqualTo(50);
     data.acknowledge(50);
-    assertThat(data.readable()).isEqualTo(53);
-    assertThat(data.loaded()).isEqualTo(50);
+    assertThat(data.readableCount()).isEqualTo(53);
+    assertThat(data.initialCount()).isEqualTo(50);
   }
 }
