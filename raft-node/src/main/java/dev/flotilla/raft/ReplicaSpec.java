@@ -3,6 +3,7 @@ package dev.flotilla.raft;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.io.IOException;
+import java.util.Set;
 
 /**
  * A group this node hosts.
@@ -36,6 +37,15 @@ public record ReplicaSpec(
    */
   public Membership bootstrap() {
     return isNew ? founders : Membership.EMPTY;
+  }
+
+  /**
+   * Whether no other member could have data that this node has lost.
+   *
+   * @param newest the newest membership that the node still knows; if empty, the founders count
+   */
+  public boolean isOnlyMember(int node, Membership newest) {
+    return (newest.isEmpty() ? founders : newest).all().equals(Set.of(node));
   }
 
   /** Opens a state machine in a folder of the node's disk. */

@@ -17,4 +17,20 @@ public interface LogReader {
    * @throws java.io.UncheckedIOException when the disk fails or a record is damaged
    */
   List<Entry> read(long from, long to, long maxBytes);
+
+  /** The membership effective at an index of the log. Reads all entries up to that index. */
+  default Membership membershipAt(long index) {
+    long pageBytes = 1L << 20;
+    Membership membership = base().membership();
+    long next = base().index() + 1;
+    while (next <= index) {
+      for (Entry entry : read(next, index, pageBytes)) {
+        if (entry.kind() == EntryKind.MEMBERSHIP) {
+          membership = MembershipCodec.decode(entry.payload());
+        }
+        next++;
+      }
+    }
+    return membership;
+  }
 }

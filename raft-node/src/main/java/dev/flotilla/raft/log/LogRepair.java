@@ -2,11 +2,14 @@ package dev.flotilla.raft.log;
 
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.HardState;
+import dev.flotilla.raft.core.LogReader;
+import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -88,8 +91,37 @@ public final class LogRepair implements AutoCloseable {
 
   /** The last term and vote in the log; {@link HardState#INITIAL} when there is none. */
   public HardState hardState(int group) {
-    GroupState state = whole.containsKey(group) ? whole.get(group) : cut.get(group);
+    GroupState state = whole.getOrDefault(group, cut.get(group));
     return state == null ? HardState.INITIAL : state.hardState();
+  }
+
+  /** The last membership in the log; {@link Membership#EMPTY} when there is none. */
+  public Membership membership(int group) {
+    GroupState state = whole.getOrDefault(group, cut.get(group));
+    return state == null
+        ? Membership.EMPTY
+        : new Salvaged(state, new EntryReader(segments, null)).membershipAt(state.lastIndex());
+  }
+
+  private record Salvaged(GroupState state, EntryReader reader) implements LogReader {
+    @Override
+    public SnapshotMeta base() {
+      return state.base();
+    }
+
+    @Override
+    public long lastIndex() {
+      return state.lastIndex();
+    }
+
+    @Override
+    public List<Entry> read(long from, long to, long maxBytes) {
+      try {
+        return reader.read(state, from, to, maxBytes);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 
   /**

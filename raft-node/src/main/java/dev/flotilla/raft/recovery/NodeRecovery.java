@@ -124,11 +124,11 @@ public final class NodeRecovery {
     ReplicaFolder folder = logs.folder(spec.group());
     folder.prepare();
     SnapshotStore store = new SnapshotStore(env.disk(), folder.snapshots(), spec.group());
-    StateRecovery recovery = new StateRecovery(spec, folder, stored, store, logs.isAlone(spec));
+    StateRecovery recovery = new StateRecovery(spec, folder, stored, store, options.node());
     StateMachine machine = recovery.open();
     try {
       AppliedPosition applied = machine.applied();
-      Membership membership = recovery.membershipAt(applied.index());
+      Membership membership = stored.membershipAt(applied.index());
       ReplicaIdentity identity = folder.identity();
       if (identity.replacement()
           && membership.incarnationOf(options.node()) == identity.incarnation()) {

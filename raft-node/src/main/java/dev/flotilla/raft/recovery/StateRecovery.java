@@ -1,10 +1,7 @@
 package dev.flotilla.raft.recovery;
 
 import dev.flotilla.raft.ReplicaSpec;
-import dev.flotilla.raft.core.Entry;
-import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.core.Membership;
-import dev.flotilla.raft.core.MembershipCodec;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.fsm.AppliedPosition;
@@ -29,28 +26,27 @@ import org.slf4j.LoggerFactory;
  */
 final class StateRecovery {
   private static final Logger log = LoggerFactory.getLogger(StateRecovery.class);
-  private static final long SCAN_PAGE_BYTES = 1L << 20;
 
   private final ReplicaSpec spec;
   private final ReplicaFolder folder;
   private final GroupLog stored;
   private final SnapshotStore snapshots;
-  private final boolean alone;
+  private final int node;
 
   /**
-   * @param alone whether the group has no other member
+   * @param node this node's id
    */
   StateRecovery(
       ReplicaSpec spec,
       ReplicaFolder folder,
       GroupLog stored,
       SnapshotStore snapshots,
-      boolean alone) {
+      int node) {
     this.spec = spec;
     this.folder = folder;
     this.stored = stored;
     this.snapshots = snapshots;
-    this.alone = alone;
+    this.node = node;
   }
 
   StateMachine open() throws IOException {
@@ -126,9 +122,9 @@ final class StateRecovery {
             .formatted(
                 applied.index(), applied.term(), stored.base().index() + 1, stored.lastIndex());
     if (!folder.hasFreshRejoinIdentity()) {
-      if (alone) {
+      if (spec.isOnlyMember(node, stored.membershipAt(stored.lastIndex()))) {
         throw new LogDamagedException(
-            folder.name() + ": " + gap + ", and no other node has what is missing");
+            folder.name() + ": " + gap + ", and the group has no other member");
       }
       folder.resetIdentity(gap, applied.term());
     } else if (folder.hardState().term() < applied.term()) {
@@ -137,20 +133,5 @@ final class StateRecovery {
     log.warn("{}: log reset to index {}", folder.name(), applied.index());
     stored.resetTo(new SnapshotMeta(applied.index(), applied.term(), Membership.EMPTY));
     stored.setHardState(folder.hardState());
-  }
-
-  /** The membership effective at an index of the log. */
-  Membership membershipAt(long index) {
-    Membership membership = stored.base().membership();
-    long next = stored.base().index() + 1;
-    while (next <= index) {
-      for (Entry entry : stored.read(next, index, SCAN_PAGE_BYTES)) {
-        if (entry.kind() == EntryKind.MEMBERSHIP) {
-          membership = MembershipCodec.decode(entry.payload());
-        }
-        next++;
-      }
-    }
-    return membership;
   }
 }

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +69,7 @@ final class WalRecovery {
       find(group);
     }
     if (hadLog && !WriteAheadLog.exists(disk, WAL)) {
-      resetIdentities(specs.keySet(), "its log is gone", Map.of());
+      renewIncarnations(specs.keySet(), "its log is gone", _ -> Salvage.NOTHING);
     }
     WriteAheadLog wal = openRepaired(background);
     try {
@@ -134,11 +135,10 @@ final class WalRecovery {
       Set<Integer> lost = new TreeSet<>(specs.keySet());
       lost.addAll(repair.cut());
       lost.removeAll(repair.whole());
-      Map<Integer, HardState> known = new TreeMap<>();
-      for (int group : lost) {
-        known.put(group, repair.hardState(group));
-      }
-      resetIdentities(lost, "a part of its log is damaged (" + damage.getMessage() + ")", known);
+      renewIncarnations(
+          lost,
+          "a part of its log is damaged (" + damage.getMessage() + ")",
+          group -> new Salvage(repair.hardState(group), repair.membership(group)));
       repair.replaceLog(options.wal());
       log.warn(
           "{}: the log is repaired: groups {} lost nothing, groups {} rejoin",
@@ -148,31 +148,39 @@ final class WalRecovery {
     }
   }
 
-  private void resetIdentities(Set<Integer> groups, String reason, Map<Integer, HardState> known)
-      throws IOException {
-    for (int group : groups) {
-      ReplicaSpec spec = specs.get(group);
-      if (spec != null && isAlone(spec)) {
-        throw new LogDamagedException(
-            name(group) + ": " + reason + ", and no other node has its data");
-      }
-    }
-    for (int group : groups) {
-      HardState inLog = known.getOrDefault(group, HardState.INITIAL);
-      Optional<ReplicaFolder> folder = find(group);
-      if (folder.isPresent()) {
-        folder.get().keep(newer(folder.get().hardState(), inLog, name(group)));
-        folder.get().resetIdentity(reason, 0);
-      } else if (specs.containsKey(group)) {
-        log.warn("{}: {}; it rejoins its group", name(group), reason);
-        folders.put(group, create(group, inLog, true));
-      }
+  /** What a damaged log still says about a group. */
+  private record Salvage(HardState hardState, Membership membership) {
+    static final Salvage NOTHING = new Salvage(HardState.INITIAL, Membership.EMPTY);
+
+    static Salvage of(GroupLog log) {
+      return new Salvage(log.hardState(), log.membershipAt(log.lastIndex()));
     }
   }
 
-  /** Whether the group has no other member that could have the lost data. */
-  boolean isAlone(ReplicaSpec spec) {
-    return spec.founders().all().equals(Set.of(options.node()));
+  /** Changes nothing if one of the groups has no other member to recover from. */
+  private void renewIncarnations(Set<Integer> groups, String reason, IntFunction<Salvage> salvage)
+      throws IOException {
+    Map<Integer, HardState> inLog = new TreeMap<>();
+    for (int group : groups) {
+      Salvage found = salvage.apply(group);
+      inLog.put(group, found.hardState());
+      ReplicaSpec spec = specs.get(group);
+      if (spec != null && spec.isOnlyMember(options.node(), found.membership())) {
+        throw new LogDamagedException(
+            name(group) + ": " + reason + ", and the group has no other member");
+      }
+    }
+    for (Map.Entry<Integer, HardState> logged : inLog.entrySet()) {
+      int group = logged.getKey();
+      Optional<ReplicaFolder> folder = find(group);
+      if (folder.isPresent()) {
+        folder.get().keep(newer(folder.get().hardState(), logged.getValue(), name(group)));
+        folder.get().resetIdentity(reason, 0);
+      } else if (specs.containsKey(group)) {
+        log.warn("{}: {}; it rejoins its group", name(group), reason);
+        folders.put(group, create(group, logged.getValue(), true));
+      }
+    }
   }
 
   private ReplicaFolder create(int group, HardState hardState, boolean rejoining)
@@ -199,7 +207,7 @@ final class WalRecovery {
     if (!logged) {
       boolean hasHardState = !folder.hardState().equals(HardState.INITIAL);
       if (hasHardState && !folder.hasFreshRejoinIdentity()) {
-        resetIdentities(Set.of(group), "the group is missing from the write-ahead log", Map.of());
+        renewIncarnations(Set.of(group), "the group is missing from the write-ahead log", _ -> Salvage.NOTHING);
       }
       Membership first = folder.isRejoining() ? Membership.EMPTY : spec.bootstrap();
       wal.create(group, new SnapshotMeta(0, 0, first));
@@ -224,10 +232,10 @@ final class WalRecovery {
       return;
     }
     Optional<GroupLog> refuted = wal.group(group);
-    resetIdentities(
+    renewIncarnations(
         Set.of(group),
         "its log differs from that of a quorum",
-        refuted.map(found -> Map.of(group, found.hardState())).orElse(Map.of()));
+        _ -> refuted.map(Salvage::of).orElse(Salvage.NOTHING));
     if (refuted.isPresent()) {
       wal.remove(group);
       wal.sync();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.raft.env.NodeIdentityException;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.log.LogDamagedException;
 import dev.flotilla.raft.log.ReplicaDamagedException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -90,6 +91,44 @@ final class DamageTest {
       assertThat(identity(cluster)).isNotEqualTo(before);
       awaitRejoined(cluster);
     }
+  }
+
+  @Test
+  void theOnlyFounderIsRepairedByMembersThatJoinedLater() throws IOException {
+    try (RuntimeCluster cluster = new RuntimeCluster(1, 1, 1).startAll()) {
+      for (int node : List.of(2, 3)) {
+        cluster.join(node);
+        MembershipTest.done(cluster, MembershipTest.add(node));
+      }
+      damageTheEndOfTheLog(cluster, 1);
+      cluster.start(1);
+      assertThat(cluster.read("get a")).isEqualTo("9");
+      cluster.awaitEqualStates(GROUP);
+    }
+  }
+
+  @Test
+  void theLastMemberOfAGroupDoesNotWaitForPeersThatHaveLeft() throws IOException {
+    try (RuntimeCluster cluster = withWrites(1, 1)) {
+      MembershipTest.done(cluster, MembershipTest.remove(2));
+      MembershipTest.done(cluster, MembershipTest.remove(3));
+      damageTheEndOfTheLog(cluster, 1);
+      assertThatThrownBy(() -> cluster.start(1))
+          .isInstanceOf(LogDamagedException.class)
+          .hasMessageContaining("no other member");
+    }
+  }
+
+  private static void damageTheEndOfTheLog(RuntimeCluster cluster, int node) throws IOException {
+    for (int i = 0; i < 10; i++) {
+      cluster.write("set a " + i);
+    }
+    cluster.run(100);
+    cluster.kill(node);
+    SimulatedDisk disk = cluster.nodes.get(node).disk;
+    String segment = segments(disk).getLast();
+    int lastBatch = lastByte(disk.content(segment)) / 512;
+    disk.flipBit(segment, 512L * (lastBatch - 1) + 20, 2);
   }
 
   @Test

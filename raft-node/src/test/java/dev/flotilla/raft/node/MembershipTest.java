@@ -60,11 +60,11 @@ final class MembershipTest {
     return AddMember.newBuilder().setNode(node).setAddress(RuntimeCluster.address(node)).build();
   }
 
-  private static ChangeMembersRequest add(int node) {
+  static ChangeMembersRequest add(int node) {
     return request().setAdd(newcomer(node)).build();
   }
 
-  private static ChangeMembersRequest remove(int node) {
+  static ChangeMembersRequest remove(int node) {
     return request().setRemove(RemoveMember.newBuilder().setNode(node)).build();
   }
 
@@ -90,7 +90,7 @@ final class MembershipTest {
     return change.end();
   }
 
-  private static void done(RuntimeCluster cluster, ChangeMembersRequest request) {
+  static void done(RuntimeCluster cluster, ChangeMembersRequest request) {
     ChangeMembersProgress end = change(cluster, request);
     assertThat(end.getStage()).as(end.toString()).isEqualTo(ChangeStage.CHANGE_STAGE_DONE);
   }
