@@ -42,7 +42,7 @@ public interface NodeHandler {
    *
    * @return false if no replica is waiting to be bootstrapped
    */
-  default CompletableFuture<Boolean> begin() {
+  default CompletableFuture<Boolean> bootstrap() {
     return CompletableFuture.completedFuture(false);
   }
 

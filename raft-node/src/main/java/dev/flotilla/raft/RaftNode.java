@@ -168,7 +168,7 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Completes when {@link NodeHandler#begin} has marked the groups as new. Close and restart the
+   * Completes when {@link NodeHandler#bootstrap} has marked the groups as new. Close and restart the
    * node to bootstrap them.
    */
   public CompletableFuture<Void> bootstrapRequested() {

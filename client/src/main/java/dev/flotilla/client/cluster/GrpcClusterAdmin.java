@@ -4,8 +4,8 @@ import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;
-import dev.flotilla.proto.admin.v1.BeginReply;
-import dev.flotilla.proto.admin.v1.BeginRequest;
+import dev.flotilla.proto.admin.v1.BootstrapReply;
+import dev.flotilla.proto.admin.v1.BootstrapRequest;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ChangeStage;
@@ -123,13 +123,13 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
    *
    * @return why it refused; empty when it accepted, or has its groups already
    */
-  public CompletableFuture<Optional<String>> begin(String address, Deadline deadline) {
+  public CompletableFuture<Optional<String>> bootstrap(String address, Deadline deadline) {
     CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
     call(
         address,
         deadline,
-        (AdminStub stub, LastMessage<BeginReply> reply) ->
-            stub.begin(BeginRequest.getDefaultInstance(), reply),
+        (AdminStub stub, LastMessage<BootstrapReply> reply) ->
+            stub.bootstrap(BootstrapRequest.getDefaultInstance(), reply),
         _ -> {},
         (reply, end) ->
             answer.complete(

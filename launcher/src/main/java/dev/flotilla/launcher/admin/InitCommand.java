@@ -87,7 +87,7 @@ public final class InitCommand implements Callable<Integer> {
                   + elsewhere.get()
                   + " NODE gives it to the others.");
         }
-        begin(config, cluster);
+        bootstrap(config, cluster);
       }
       // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,
       // and then the empty nodes never elect a leader.
@@ -99,7 +99,7 @@ public final class InitCommand implements Callable<Integer> {
                       config.clusterId(), config.nodes().size(), Group.names(config.groups(), " "))
               : "Cluster %s is already initialised; nothing was changed."
                   .formatted(config.clusterId());
-      options.print(terminal, Json.object("cluster", config.clusterId(), "begun", isNew), message);
+      options.print(terminal, Json.object("cluster", config.clusterId(), "changed", isNew), message);
       return ExitCode.DONE;
     }
   }
@@ -225,7 +225,7 @@ public final class InitCommand implements Callable<Integer> {
         .collect(Collectors.toSet());
   }
 
-  private void begin(ClusterConfig config, ClusterConnection cluster) {
+  private void bootstrap(ClusterConfig config, ClusterConnection cluster) {
     List<Integer> last = meta(config).nodes();
     List<ClusterConfig.Node> order =
         config.nodes().stream()
@@ -233,7 +233,7 @@ public final class InitCommand implements Callable<Integer> {
             .toList();
     for (ClusterConfig.Node node : order) {
       Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
-      Optional<String> problem = cluster.admin().begin(node.grpcAddress(), deadline).join();
+      Optional<String> problem = cluster.admin().bootstrap(node.grpcAddress(), deadline).join();
       if (problem.isPresent()) {
         throw CommandFailure.noQuorum(
             "Some nodes are initialised, but not %s: %s.".formatted(node.name(), problem.get()),

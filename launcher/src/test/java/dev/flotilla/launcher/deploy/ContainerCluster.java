@@ -114,8 +114,8 @@ final class ContainerCluster implements AutoCloseable {
     Startables.deepStart(containers.values()).join();
   }
 
-  /** Begins the cluster, as its operator does once. */
-  void begin() throws IOException, InterruptedException {
+  /** Initialises the cluster, as its operator does once. */
+  void initialise() throws IOException, InterruptedException {
     ExecResult result =
         Objects.requireNonNull(containers.get(BALANCER))
             .execInContainer(

@@ -51,7 +51,7 @@ class ContainerIT {
     }
     running = new ContainerCluster(ContainerImage.build(), directory.resolve("config"));
     running.start();
-    running.begin();
+    running.initialise();
     opened = new RecordingWriter(running::balancer);
     opened.awaitReady();
   }

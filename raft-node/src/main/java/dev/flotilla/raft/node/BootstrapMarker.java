@@ -9,7 +9,7 @@ import java.io.IOException;
  * first replicas are created. It is lost with the disk, so it cannot bootstrap a group twice.
  */
 public final class BootstrapMarker {
-  private static final String NAME = "BEGIN";
+  private static final String NAME = "BOOTSTRAP";
 
   private BootstrapMarker() {}
 

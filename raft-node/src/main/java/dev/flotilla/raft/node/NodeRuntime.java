@@ -163,7 +163,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Boolean> begin() {
+  public CompletableFuture<Boolean> bootstrap() {
     // Blocks the loop for one small file write, once in a cluster's lifetime.
     return status(false)
         .thenApply(status -> {

@@ -1,8 +1,8 @@
 package dev.flotilla.raft.transport;
 
 import dev.flotilla.proto.admin.v1.AdminGrpc;
-import dev.flotilla.proto.admin.v1.BeginReply;
-import dev.flotilla.proto.admin.v1.BeginRequest;
+import dev.flotilla.proto.admin.v1.BootstrapReply;
+import dev.flotilla.proto.admin.v1.BootstrapRequest;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -60,16 +60,16 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   @Override
-  public void begin(BeginRequest request, StreamObserver<BeginReply> reply) {
+  public void bootstrap(BootstrapRequest request, StreamObserver<BootstrapReply> reply) {
     String caller = MethodAccess.caller();
     answer(
-        node.begin()
-            .thenApply(begins -> {
+        node.bootstrap()
+            .thenApply(restarts -> {
               node.audit(
                   caller,
-                  "begin its groups",
-                  begins ? "restarting to bootstrap" : "already bootstrapped");
-              return BeginReply.newBuilder().setBegins(begins).build();
+                  "bootstrap its groups",
+                  restarts ? "restarting to bootstrap" : "already bootstrapped");
+              return BootstrapReply.newBuilder().setRestarts(restarts).build();
             }),
         reply);
   }

@@ -47,10 +47,10 @@ final class MethodAccess implements ServerInterceptor {
           row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           row(AdminGrpc.getChangeMembersMethod(), BALANCER, ADMIN),
           // On Kubernetes operators call from a balancer's pod.
-          row(AdminGrpc.getBeginMethod(), BALANCER, ADMIN));
+          row(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
   /**
-   * Methods restricted to local callers without TLS. Begin is exempt: it affects only nodes without
+   * Methods restricted to local callers without TLS. Bootstrap is exempt: it affects only nodes without
    * data, and the first election needs all voters, so a bogus call cannot harm data.
    */
   private static final Set<String> CHANGES =

@@ -534,7 +534,7 @@ final class MembershipTest {
   }
 
   @Test
-  void whoWaitedForAGroupThatIsNewBeginsItOnceTold() throws IOException {
+  void nodesThatWaitToJoinBootstrapTheirGroupOnRequest() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 3, 1)) {
       cluster.nodes.keySet().forEach(node -> cluster.wipe(node, false));
       cluster.startAll();
@@ -543,7 +543,7 @@ final class MembershipTest {
       for (int node : cluster.nodes.keySet()) {
         assertThat(cluster.replica(node, GROUP).getMembershipStatus())
             .isEqualTo(MembershipStatus.MEMBERSHIP_STATUS_JOINING);
-        assertThat(tellToBegin(cluster, node)).isTrue();
+        assertThat(bootstrap(cluster, node)).isTrue();
         cluster.powerLoss(node);
       }
       cluster.startAll();
@@ -551,7 +551,7 @@ final class MembershipTest {
       cluster.await("the initialisation", () -> knowsBindings(cluster, cluster.awaitLeader(GROUP)));
       cluster.awaitEqualStates(GROUP);
 
-      assertThat(tellToBegin(cluster, 1)).as("it has its group").isFalse();
+      assertThat(bootstrap(cluster, 1)).as("it has its group").isFalse();
       cluster.kill(1);
       cluster.wipe(1, false); // and what it was told
       cluster.start(1);
@@ -559,8 +559,8 @@ final class MembershipTest {
     }
   }
 
-  private static boolean tellToBegin(RuntimeCluster cluster, int node) {
-    CompletableFuture<Boolean> answer = cluster.nodes.get(node).assembly().begin();
+  private static boolean bootstrap(RuntimeCluster cluster, int node) {
+    CompletableFuture<Boolean> answer = cluster.nodes.get(node).assembly().bootstrap();
     cluster.run(100);
     return answer.join();
   }

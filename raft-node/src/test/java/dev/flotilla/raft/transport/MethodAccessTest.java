@@ -46,7 +46,7 @@ final class MethodAccessTest {
    */
   @Test
   void aBalancersCertificateBeginsTheCluster() {
-    assertThat(MethodAccess.ROLES.get(AdminGrpc.getBeginMethod().getFullMethodName()))
+    assertThat(MethodAccess.ROLES.get(AdminGrpc.getBootstrapMethod().getFullMethodName()))
         .contains(CertificateIdentity.Role.BALANCER)
         .doesNotContain(CertificateIdentity.Role.CLIENT);
   }
