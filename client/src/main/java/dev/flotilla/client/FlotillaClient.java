@@ -411,7 +411,7 @@ public final class FlotillaClient implements AutoCloseable {
           new Outcome.Unknown<>(failed.message());
       case KvAnswer.Failed failed ->
           new Outcome.NotApplied<>(Outcome.Reason.of(failed.code()), failed.message());
-      default -> new Outcome.Applied<>(request.read(answer));
+      default -> new Outcome.Applied<>(request.decode(answer));
     };
   }
 

@@ -25,15 +25,15 @@ public abstract sealed class Request<T>
         Request.Put,
         Request.Delete,
         Request.Touch,
-        Request.Returning,
+        Request.GetAndModify,
         Request.Add,
         Request.Scan {
   private final KvRequest operation;
-  private final Function<KvAnswer, T> reader;
+  private final Function<KvAnswer, T> decoder;
 
-  Request(KvRequest operation, Function<KvAnswer, T> reader) {
+  Request(KvRequest operation, Function<KvAnswer, T> decoder) {
     this.operation = operation;
-    this.reader = reader;
+    this.decoder = decoder;
   }
 
   KvRequest operation() {
@@ -41,8 +41,8 @@ public abstract sealed class Request<T>
   }
 
   /** Extracts the result from the answer to a request that took effect. */
-  T read(KvAnswer answer) {
-    return reader.apply(answer);
+  T decode(KvAnswer answer) {
+    return decoder.apply(answer);
   }
 
   /**
@@ -123,7 +123,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Gives a key a new time to live, from now on. The value and its revision stay as they are. An
+   * Resets a key's time to live, counted from now. The value and its revision stay as they are. An
    * absent key stays absent.
    *
    * {@snippet :
@@ -168,7 +168,8 @@ public abstract sealed class Request<T>
    */
   public static Request<Optional<StoredValue>> getAndTouch(byte[] key, Duration timeToLive) {
     long ttlMillis = millis(timeToLive);
-    return new Returning(new KvRequest.Touch(key, Precondition.NONE, ttlMillis, true), ttlMillis);
+    return new GetAndModify(
+        new KvRequest.Touch(key, Precondition.NONE, ttlMillis, true), ttlMillis);
   }
 
   /**
@@ -192,12 +193,13 @@ public abstract sealed class Request<T>
    * }
    */
   public static Request<Optional<StoredValue>> getAndDelete(byte[] key) {
-    return new Returning(new KvRequest.Delete(key, Precondition.NONE, true), -1);
+    return new GetAndModify(
+        new KvRequest.Delete(key, Precondition.NONE, true), /* ttlMillis= */ -1);
   }
 
   /**
    * Adds to a counter in one step. A counter is a 64-bit integer, stored as decimal text; an absent
-   * key counts from 0.
+   * key counts as 0.
    *
    * {@snippet :
    * long visits = client.execute(Request.add("visits", 1)).sum();
@@ -310,7 +312,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Deletes the key after this time. By default it stays until it is deleted.
+     * Sets a time to live. By default the key never expires.
      *
      * {@snippet :
      * client.execute(Request.put("session:7", "alice").ttl(Duration.ofMinutes(30)));
@@ -321,8 +323,8 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * For imports: restores the key's original revision, unless its current revision is the same or
-     * larger. Later writes get larger revisions.
+     * For imports: writes with this revision. If the key's revision is already that high, the write
+     * gets a new one. Later writes get larger revisions.
      *
      * {@snippet :
      * client.execute(Request.put("greeting", "hello").restoreRevision(4711));
@@ -398,7 +400,7 @@ public abstract sealed class Request<T>
     }
   }
 
-  /** A new time to live. */
+  /** Resets a key's time to live. */
   public static final class Touch extends Request<WriteResult> {
     private final byte[] key;
     private final long ttlMillis;
@@ -426,9 +428,9 @@ public abstract sealed class Request<T>
     }
   }
 
-  /** A write that returns the value. */
-  static final class Returning extends Request<Optional<StoredValue>> {
-    private Returning(KvRequest operation, long ttlMillis) {
+  /** A get-and-touch or a get-and-delete. */
+  static final class GetAndModify extends Request<Optional<StoredValue>> {
+    private GetAndModify(KvRequest operation, long ttlMillis) {
       super(
           operation,
           answer ->
@@ -466,7 +468,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Adds only if the sum is within these bounds, inclusive.
+     * Adds only if the new value is within these bounds, inclusive.
      *
      * {@snippet :
      * boolean sold =
@@ -512,7 +514,7 @@ public abstract sealed class Request<T>
     }
 
     private Scan from(ByteString key) {
-      return new Scan(range.and(new KeyInterval(key, null)), limit, withValues);
+      return new Scan(range.intersect(new KeyInterval(key, null)), limit, withValues);
     }
 
     /**
@@ -524,7 +526,7 @@ public abstract sealed class Request<T>
      */
     public Scan to(String key) {
       return new Scan(
-          range.and(new KeyInterval(ByteString.EMPTY, ByteString.copyFromUtf8(key))),
+          range.intersect(new KeyInterval(ByteString.EMPTY, ByteString.copyFromUtf8(key))),
           limit,
           withValues);
     }
@@ -544,7 +546,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Lists the values too, unless they are larger than 64 KiB: see {@link StoredKey#value}.
+     * Includes each value of up to 64 KiB: see {@link StoredKey#value}.
      *
      * {@snippet :
      * KeyPage page = client.execute(Request.scan("user:").withValues());

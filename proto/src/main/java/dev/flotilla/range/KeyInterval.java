@@ -54,7 +54,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
   }
 
   /** The intersection. */
-  public KeyInterval and(KeyInterval other) {
+  public KeyInterval intersect(KeyInterval other) {
     return new KeyInterval(
         RangeOrder.BYTES.compare(start, other.start) >= 0 ? start : other.start,
         compareEnds(end, other.end) <= 0 ? end : other.end);

@@ -168,8 +168,8 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Completes when {@link NodeHandler#bootstrap} has marked the groups as new. Close and restart the
-   * node to bootstrap them.
+   * Completes when {@link NodeHandler#bootstrap} has marked the groups as new. Close and restart
+   * the node to bootstrap them.
    */
   public CompletableFuture<Void> bootstrapRequested() {
     return runtime.bootstrapRequested();

@@ -146,7 +146,7 @@ final class ConvergenceCheck {
   }
 
   private StateMachine machine(int node, int group) {
-    StateMachine machine = world.host(node).machine(group);
+    StateMachine machine = world.host(node).stateMachine(group);
     if (machine == null) {
       throw new Violation("everything recovers in time", "n" + node + " is down again");
     }

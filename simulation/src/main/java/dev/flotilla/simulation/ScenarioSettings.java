@@ -73,7 +73,7 @@ final class ScenarioSettings implements WorldSettings {
               initialMembers(host.id(), group),
               !host.hasLostDisk(),
               MAX_COMMAND_BYTES,
-              directory -> host.watch(group, machine(host, group, directory))));
+              directory -> host.instrument(group, machine(host, group, directory))));
     }
     return specs;
   }

@@ -34,6 +34,7 @@ public final class Dataset {
   private final byte[] pool;
 
   private final BitSet acknowledged = new BitSet();
+
   /** At most one for each connection. */
   private final Deque<Integer> released = new ArrayDeque<>();
 

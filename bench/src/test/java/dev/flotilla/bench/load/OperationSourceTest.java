@@ -82,7 +82,8 @@ class OperationSourceTest {
 
   @Test
   void aKeyIsReadableWhenItAndAllBeforeItAreAcknowledged() {
-    assertThat(List.of(data.allocate(), data.allocate(), data.allocate())).containsExactly(50, 51, 52);
+    assertThat(List.of(data.allocate(), data.allocate(), data.allocate()))
+        .containsExactly(50, 51, 52);
     data.acknowledge(52);
     data.acknowledge(51);
     assertThat(data.readableCount()).isEqualTo(50);

@@ -99,7 +99,8 @@ public final class InitCommand implements Callable<Integer> {
                       config.clusterId(), config.nodes().size(), Group.names(config.groups(), " "))
               : "Cluster %s is already initialised; nothing was changed."
                   .formatted(config.clusterId());
-      options.print(terminal, Json.object("cluster", config.clusterId(), "changed", isNew), message);
+      options.print(
+          terminal, Json.object("cluster", config.clusterId(), "changed", isNew), message);
       return ExitCode.DONE;
     }
   }

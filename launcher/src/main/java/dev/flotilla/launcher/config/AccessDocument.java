@@ -53,12 +53,12 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       @Setting List<String> read,
       @Setting List<String> write) {}
 
-  AccessTable toTable(KeyLocations places) {
+  AccessTable toTable(SettingOrigins origins) {
     AccessTable.Builder table = AccessTable.newBuilder().setEnabled(true);
     Set<String> roleNames = new HashSet<>(Set.of(ROOT));
     for (RoleEntry role : roles) {
       if (!roleNames.add(role.name)) {
-        throw places.error("roles." + role.name, "given twice, or the built-in role");
+        throw origins.error("roles." + role.name, "given twice, or the built-in role");
       }
       table.addRoles(role(role));
     }
@@ -66,9 +66,9 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
     for (UserEntry user : users) {
       String path = "users." + user.name;
       if (!userNames.add(user.name)) {
-        throw places.error(path, "given twice");
+        throw origins.error(path, "given twice");
       }
-      table.addUsers(user(user, roleNames, path, places));
+      table.addUsers(user(user, roleNames, path, origins));
     }
     return table.build();
   }
@@ -91,12 +91,12 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   }
 
   private static User user(
-      UserEntry entry, Set<String> roleNames, String path, KeyLocations places) {
+      UserEntry entry, Set<String> roleNames, String path, SettingOrigins origins) {
     User.Builder user =
         User.newBuilder().setName(entry.name).setOperationsPerSecond(entry.operationsPerSecond);
     for (String role : entry.roles) {
       if (!roleNames.contains(role)) {
-        throw places.error(
+        throw origins.error(
             path + ".roles", "there is no role " + role + DidYouMean.hint(role, roleNames));
       }
       user.addRoles(role);
@@ -104,7 +104,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
     for (String token : entry.tokens) {
       var hash = TOKEN.matcher(token);
       if (!hash.matches()) {
-        throw places.error(
+        throw origins.error(
             path + ".tokens", "expected sha256: and 64 hex digits, as sha256sum prints them");
       }
       user.addTokenHashes(ByteString.copyFrom(HexFormat.of().parseHex(hash.group(1))));

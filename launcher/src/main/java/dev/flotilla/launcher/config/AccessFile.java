@@ -53,11 +53,11 @@ public final class AccessFile implements AccessSource, AutoCloseable {
 
   static AccessRules parse(Path file, String text) {
     String name = file.toString();
-    KeyLocations places = new KeyLocations(name);
+    SettingOrigins origins = new SettingOrigins(name);
     return new AccessRules(
-        new ConfigBinder(YamlTree.parse(name, text), Overrides.none(), places)
+        new ConfigBinder(YamlTree.parse(name, text), Overrides.none(), origins)
             .bind(AccessDocument.class)
-            .toTable(places));
+            .toTable(origins));
   }
 
   @Override

@@ -104,15 +104,15 @@ public record ClusterDocument(
           config.audit().required());
     }
 
-    ClusterConfig.Balancer toConfig(Path base, KeyLocations places) {
+    ClusterConfig.Balancer toConfig(Path base, SettingOrigins origins) {
       return new ClusterConfig.Balancer(
-          reachable(http, "balancer.http", places),
+          reachable(http, "balancer.http", origins),
           etcd,
           namespaces,
           hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList(),
           proxies,
           access == null ? null : base.resolve(access).normalize(),
-          jwt == null ? null : jwt.toOptions(base, places),
+          jwt == null ? null : jwt.toOptions(base, origins),
           new AuditTrail.Options(
               audit == null ? AuditTrail.Operations.NONE : audit, auditRequired));
     }
@@ -153,45 +153,45 @@ public record ClusterDocument(
    *
    * @param base the folder that relative paths refer to
    */
-  ClusterConfig toConfig(Path base, KeyLocations places) {
-    checkName(cluster, "cluster", places);
+  ClusterConfig toConfig(Path base, SettingOrigins origins) {
+    checkName(cluster, "cluster", origins);
     Path directory = dataDir == null ? base : base.resolve(dataDir).normalize();
     Map<String, Integer> nodeIds = new LinkedHashMap<>();
     for (NodeEntry node : nodes) {
-      addId(nodeIds, node.name, node.id, "nodes", places);
+      addId(nodeIds, node.name, node.id, "nodes", origins);
     }
     Map<String, Integer> groupIds = new LinkedHashMap<>();
     List<Group> allGroups = new ArrayList<>();
     for (GroupEntry group : groups) {
       String path = "groups." + group.name;
-      int id = addId(groupIds, group.name, group.id, "groups", places);
-      List<Integer> members = ids(group.nodes, nodeIds, "node", path + ".nodes", places);
+      int id = addId(groupIds, group.name, group.id, "groups", origins);
+      List<Integer> members = ids(group.nodes, nodeIds, "node", path + ".nodes", origins);
       if (members.isEmpty()) {
-        throw places.error(path + ".nodes", "expected at least one node");
+        throw origins.error(path + ".nodes", "expected at least one node");
       }
       GroupKind kind = group.kind == null ? GroupKind.KV : group.kind;
       if (kind != GroupKind.KV && group.weight != null) {
-        throw places.error(
+        throw origins.error(
             path + ".weight", "only groups of the kind kv share the hash ring; remove it");
       }
       int weight = kind != GroupKind.KV ? 0 : group.weight == null ? 1 : group.weight;
       allGroups.add(new Group(id, group.name, kind, weight, members));
     }
     if (allGroups.stream().noneMatch(group -> group.kind() == GroupKind.KV)) {
-      throw places.error("groups", "expected at least one group of the kind kv");
+      throw origins.error("groups", "expected at least one group of the kind kv");
     }
     if (allGroups.stream().noneMatch(Group::isMeta)) {
-      allGroups.add(meta(allGroups, groupIds, places));
+      allGroups.add(meta(allGroups, groupIds, origins));
       groupIds.put(GroupView.META, LocalLayout.META_ID); // later nodes may join it
     }
     List<Node> allNodes = new ArrayList<>();
     for (NodeEntry node : nodes) {
       String path = "nodes." + node.name;
       int id = nodeIds.getOrDefault(node.name, 0);
-      List<Integer> joins = ids(node.join, groupIds, "group", path + ".join", places);
+      List<Integer> joins = ids(node.join, groupIds, "group", path + ".join", origins);
       for (Group group : allGroups) {
         if (joins.contains(group.id()) && group.nodes().contains(id)) {
-          throw places.error(
+          throw origins.error(
               path + ".join",
               group.name() + " began with " + node.name + "; join is for nodes that come later");
         }
@@ -200,8 +200,8 @@ public record ClusterDocument(
           new Node(
               id,
               node.name,
-              reachable(node.grpc, path + ".grpc", places),
-              reachable(http(node, places), path + ".http", places),
+              reachable(node.grpc, path + ".grpc", origins),
+              reachable(http(node, origins), path + ".http", origins),
               directory.resolve(node.directory == null ? node.name : node.directory).normalize(),
               joins));
     }
@@ -212,17 +212,17 @@ public record ClusterDocument(
             bootstrap,
             allGroups,
             allNodes,
-            balancer.toConfig(base, places),
+            balancer.toConfig(base, origins),
             new ClusterConfig.Security(admin, insecure, tls == null ? null : tls.toConfig(base)),
             new Tuning(timings, limits, reads));
-    checkEtcdPorts(config, places);
-    rejectSharedAddresses(config, places);
+    checkEtcdPorts(config, origins);
+    rejectSharedAddresses(config, origins);
     return config;
   }
 
-  private static void checkEtcdPorts(ClusterConfig config, KeyLocations places) {
+  private static void checkEtcdPorts(ClusterConfig config, SettingOrigins origins) {
     if (config.balancer().etcd() != null && config.etcdGroup().isEmpty()) {
-      throw places.error("balancer.etcd", "there is no group of the kind mvcc to serve");
+      throw origins.error("balancer.etcd", "there is no group of the kind mvcc to serve");
     }
     Set<String> named = new HashSet<>();
     for (Namespace namespace : config.balancer().namespaces()) {
@@ -232,14 +232,14 @@ public record ClusterDocument(
           .group(name)
           .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
           .isEmpty()) {
-        throw places.error(
+        throw origins.error(
             path, "expected a group of the kind mvcc other than meta, found " + name);
       }
       if (!named.add(name)) {
-        throw places.error(path, name + " is named twice");
+        throw origins.error(path, name + " is named twice");
       }
     }
-    config.etcdPorts().forEach((path, port) -> reachable(port.etcd(), path, places));
+    config.etcdPorts().forEach((path, port) -> reachable(port.etcd(), path, origins));
   }
 
   /**
@@ -247,14 +247,14 @@ public record ClusterDocument(
    * depends on ids, so that reordering the file does not move {@code meta} away from its data.
    */
   private static Group meta(
-      List<Group> groups, Map<String, Integer> groupIds, KeyLocations places) {
+      List<Group> groups, Map<String, Integer> groupIds, SettingOrigins origins) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {
       if (group.getKey().equals(GroupView.META)) {
-        throw places.error(
+        throw origins.error(
             "groups.meta.kind", "the group meta is the control plane's and has the kind mvcc");
       }
       if (group.getValue() == LocalLayout.META_ID) {
-        throw places.error(
+        throw origins.error(
             "groups." + group.getKey() + ".id",
             LocalLayout.META_ID + " is the id of the group meta, unless the file gives it another");
       }
@@ -269,9 +269,9 @@ public record ClusterDocument(
     return number.find() ? Integer.parseInt(number.group()) : 0;
   }
 
-  private static void checkName(String name, String path, KeyLocations places) {
+  private static void checkName(String name, String path, SettingOrigins origins) {
     if (!NAME.matcher(name).matches()) {
-      throw places.error(
+      throw origins.error(
           path, "expected a name of letters, digits, dots and dashes, found \"" + name + "\"");
     }
   }
@@ -285,24 +285,24 @@ public record ClusterDocument(
       String name,
       @Nullable Integer given,
       String list,
-      KeyLocations places) {
+      SettingOrigins origins) {
     String path = list + "." + name;
-    checkName(name, path + ".name", places);
+    checkName(name, path + ".name", origins);
     int id = given != null ? given : idOf(name);
     if (id < 1 || id > MAX_ID) {
-      throw places.error(
+      throw origins.error(
           path + ".id",
           given != null
               ? "expected a whole number from 1 to " + MAX_ID + ", found " + given
               : "missing, and the name ends with no number from 1 to " + MAX_ID);
     }
     if (ids.containsKey(name)) {
-      throw places.error(path + ".name", name + " is used twice");
+      throw origins.error(path + ".name", name + " is used twice");
     }
     Optional<String> other =
         ids.entrySet().stream().filter(e -> e.getValue() == id).map(Map.Entry::getKey).findFirst();
     if (other.isPresent()) {
-      throw places.error(path + ".id", id + " is also the id of " + other.get());
+      throw origins.error(path + ".id", id + " is also the id of " + other.get());
     }
     ids.put(name, id);
     return id;
@@ -313,39 +313,39 @@ public record ClusterDocument(
       Map<String, Integer> known,
       String what,
       String path,
-      KeyLocations places) {
+      SettingOrigins origins) {
     List<Integer> ids = new ArrayList<>();
     for (String name : names) {
       Integer id = known.get(name);
       if (id == null) {
-        throw places.error(
+        throw origins.error(
             path, "there is no " + what + " " + name + DidYouMean.hint(name, known.keySet()));
       }
       if (ids.contains(id)) {
-        throw places.error(path, name + " is named twice");
+        throw origins.error(path, name + " is named twice");
       }
       ids.add(id);
     }
     return List.copyOf(ids);
   }
 
-  private static Endpoint http(NodeEntry node, KeyLocations places) {
+  private static Endpoint http(NodeEntry node, SettingOrigins origins) {
     if (node.http != null) {
       return node.http;
     }
     HostPort grpc = node.grpc.listen();
     int port = grpc.port() + LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
     if (port > 65_535) {
-      throw places.error(
+      throw origins.error(
           "nodes." + node.name + ".grpc",
           "port " + grpc.port() + " leaves no room for the HTTP port; name http as well");
     }
     return Endpoint.of(new HostPort(grpc.host(), port));
   }
 
-  private static Endpoint reachable(Endpoint endpoint, String path, KeyLocations places) {
+  private static Endpoint reachable(Endpoint endpoint, String path, SettingOrigins origins) {
     if (endpoint.advertise().isWildcard()) {
-      throw places.error(
+      throw origins.error(
           path,
           "others cannot dial "
               + endpoint.advertise()
@@ -354,7 +354,7 @@ public record ClusterDocument(
     return endpoint;
   }
 
-  private static void rejectSharedAddresses(ClusterConfig config, KeyLocations places) {
+  private static void rejectSharedAddresses(ClusterConfig config, SettingOrigins origins) {
     Map<String, HostPort> sockets = new LinkedHashMap<>();
     for (Node node : config.nodes()) {
       sockets.put("nodes." + node.name() + ".grpc", node.grpc().advertise());
@@ -366,7 +366,7 @@ public record ClusterDocument(
     sockets.forEach((path, address) -> {
       String other = owners.putIfAbsent(address, path);
       if (other != null) {
-        throw places.error(path, address + " is also the address of " + other);
+        throw origins.error(path, address + " is also the address of " + other);
       }
     });
   }

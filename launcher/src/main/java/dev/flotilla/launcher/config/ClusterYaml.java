@@ -70,11 +70,11 @@ public final class ClusterYaml {
   public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
     YamlTree.Parsed file = YamlTree.parse(name, text);
     expandTlsSection(file.root());
-    KeyLocations places = new KeyLocations(name);
-    ConfigBinder binder = new ConfigBinder(file, overrides, places);
+    SettingOrigins origins = new SettingOrigins(name);
+    ConfigBinder binder = new ConfigBinder(file, overrides, origins);
     return file.root().has("peers")
-        ? binder.bind(PeersDocument.class).toCluster().toConfig(base, places)
-        : binder.bind(ClusterDocument.class).toConfig(base, places);
+        ? binder.bind(PeersDocument.class).toCluster().toConfig(base, origins)
+        : binder.bind(ClusterDocument.class).toConfig(base, origins);
   }
 
   /**
@@ -97,7 +97,7 @@ public final class ClusterYaml {
 
   /** The record with the default of every key. */
   static <T> T defaults(Class<T> type) {
-    return new ConfigBinder(YamlTree.parse("", "{}"), Overrides.none(), new KeyLocations(""))
+    return new ConfigBinder(YamlTree.parse("", "{}"), Overrides.none(), new SettingOrigins(""))
         .bind(type);
   }
 

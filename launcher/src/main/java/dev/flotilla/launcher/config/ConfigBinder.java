@@ -41,19 +41,19 @@ final class ConfigBinder {
 
   private final YamlTree.Parsed file;
   private final Overrides overrides;
-  private final KeyLocations places;
+  private final SettingOrigins origins;
 
-  ConfigBinder(YamlTree.Parsed file, Overrides overrides, KeyLocations places) {
+  ConfigBinder(YamlTree.Parsed file, Overrides overrides, SettingOrigins origins) {
     this.file = file;
     this.overrides = overrides;
-    this.places = places;
+    this.origins = origins;
   }
 
   <T> T bind(Class<T> type) {
     ObjectNode root = file.root();
-    String where = file.places().getOrDefault(root, "");
+    String where = file.origins().getOrDefault(root, "");
     complete(root, type, "", where);
-    overrides.rejectUnknownFlags(places.paths());
+    overrides.rejectUnknownFlags(origins.paths());
     check(root, type, "");
     try {
       return ClusterYaml.MAPPER.treeToValue(root, type);
@@ -68,7 +68,7 @@ final class ConfigBinder {
         .forEach((key, component) -> {
           String path = prefix + key;
           JsonNode value = node.get(key);
-          String place = value == null ? where : file.places().getOrDefault(value, where);
+          String place = value == null ? where : file.origins().getOrDefault(value, where);
           Overrides.Value override = overrides.at(path);
           if (override != null) {
             place = override.where();
@@ -77,7 +77,7 @@ final class ConfigBinder {
                     ? words(override.text())
                     : new StringNode(override.text());
           }
-          places.put(path, place);
+          origins.put(path, place);
           if (value == null || (value.isString() && value.stringValue().isEmpty())) {
             value = defaultOf(component);
           }
@@ -98,7 +98,7 @@ final class ConfigBinder {
           Class<?> item = itemType(component);
           if (item != null && value instanceof ArrayNode items) {
             for (JsonNode element : items) {
-              String itemPlace = file.places().getOrDefault(element, place);
+              String itemPlace = file.origins().getOrDefault(element, place);
               String nameKey = nameKey(item);
               if (!(element instanceof ObjectNode entry) || !entry.path(nameKey).isString()) {
                 throw new ConfigException(itemPlace, path + ": each item needs the key " + nameKey);
@@ -143,7 +143,7 @@ final class ConfigBinder {
     for (String key : node.propertyNames()) {
       if (!keys.containsKey(key)) {
         throw new ConfigException(
-            file.places().getOrDefault(node.get(key), ""),
+            file.origins().getOrDefault(node.get(key), ""),
             prefix
                 + key
                 + ": there is no such key"
@@ -156,7 +156,7 @@ final class ConfigBinder {
       JsonNode value = node.get(key);
       Class<?> item = itemType(component);
       if (value == null && !isOptional(component)) {
-        throw places.error(prefix + key, "missing; expected " + form(component.getType()));
+        throw origins.error(prefix + key, "missing; expected " + form(component.getType()));
       } else if (value instanceof ObjectNode section && isSection(component.getType())) {
         check(section, component.getType(), prefix + key + ".");
       } else if (item != null && value instanceof ArrayNode items) {
@@ -182,7 +182,7 @@ final class ConfigBinder {
     // Text that is not a number passes here and is rejected when the record is created.
     long found = number.orElse(bound(setting.min()));
     if (found < bound(setting.min()) || found > bound(setting.max())) {
-      throw places.error(
+      throw origins.error(
           path,
           "expected a %s from %s to %s, found %s"
               .formatted(
@@ -219,13 +219,13 @@ final class ConfigBinder {
     }
     if (problem.getCause() instanceof InvalidSetting invalid) {
       String prefix = path.isEmpty() ? "" : path + ".";
-      return places.error(prefix + invalid.key(), invalid.problem());
+      return origins.error(prefix + invalid.key(), invalid.problem());
     }
     String found =
         value instanceof ArrayNode
             ? "a list"
             : value instanceof ObjectNode ? "a mapping" : "\"" + value.asString("") + "\"";
-    return places.error(path.toString(), "expected " + form(expected) + ", found " + found);
+    return origins.error(path.toString(), "expected " + form(expected) + ", found " + found);
   }
 
   private static String form(Class<?> type) {

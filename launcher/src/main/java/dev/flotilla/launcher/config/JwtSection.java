@@ -8,28 +8,28 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code balancer.jwt} of the cluster file.
  *
- * @param keys a path, or an HTTPS URL
+ * @param keys path or HTTPS URL of the issuer's JWK set
  * @param rolesClaim null = {@code roles}
  */
 public record JwtSection(String issuer, String audience, String keys, @Nullable String rolesClaim) {
   static JwtSection of(JwtOptions options, Path base) {
     URI keys = options.keys();
-    String written =
+    String pathOrUrl =
         "file".equals(keys.getScheme())
             ? ClusterDocument.relative(base, Path.of(keys))
             : keys.toString();
-    return new JwtSection(options.issuer(), options.audience(), written, options.rolesClaim());
+    return new JwtSection(options.issuer(), options.audience(), pathOrUrl, options.rolesClaim());
   }
 
-  JwtOptions toOptions(Path base, KeyLocations places) {
+  JwtOptions toOptions(Path base, SettingOrigins origins) {
     return new JwtOptions(
-        issuer, audience, source(base, places), rolesClaim == null ? "roles" : rolesClaim);
+        issuer, audience, jwksUri(base, origins), rolesClaim == null ? "roles" : rolesClaim);
   }
 
   /** Rejects plain HTTP, because an attacker on the network could substitute the keys. */
-  private URI source(Path base, KeyLocations places) {
+  private URI jwksUri(Path base, SettingOrigins origins) {
     ConfigException invalid =
-        places.error(
+        origins.error(
             "balancer.jwt.keys", "expected a file or an https:// URL, found \"" + keys + "\"");
     boolean isUrl = keys.contains("://");
     if (isUrl && !keys.startsWith("https://")) {

@@ -23,13 +23,13 @@ final class YamlTree {
   private static final YAMLMapper YAML = new YAMLMapper();
 
   private final String name;
-  private final IdentityHashMap<JsonNode, String> places = new IdentityHashMap<>();
+  private final IdentityHashMap<JsonNode, String> origins = new IdentityHashMap<>();
 
   private YamlTree(String name) {
     this.name = name;
   }
 
-  record Parsed(ObjectNode root, IdentityHashMap<JsonNode, String> places) {}
+  record Parsed(ObjectNode root, IdentityHashMap<JsonNode, String> origins) {}
 
   static Parsed parse(String name, String text) {
     YamlTree tree = new YamlTree(name);
@@ -46,7 +46,7 @@ final class YamlTree {
         throw new ConfigException(
             tree.place(parser.currentTokenLocation()), "expected one document, found another");
       }
-      return new Parsed(root, tree.places);
+      return new Parsed(root, tree.origins);
     } catch (JacksonException e) {
       throw e.getCause() instanceof MarkedYamlEngineException yaml
           ? new ConfigException(
@@ -75,7 +75,7 @@ final class YamlTree {
           case VALUE_NULL -> new StringNode("");
           default -> new StringNode(parser.getString());
         };
-    places.put(node, where);
+    origins.put(node, where);
     return node;
   }
 
@@ -87,7 +87,7 @@ final class YamlTree {
       parser.nextToken();
       JsonNode earlier = mapping.get(key);
       if (earlier != null) {
-        throw new ConfigException(where, key + ": given twice, first at " + places.get(earlier));
+        throw new ConfigException(where, key + ": given twice, first at " + origins.get(earlier));
       }
       mapping.set(key, value(parser, where));
     }

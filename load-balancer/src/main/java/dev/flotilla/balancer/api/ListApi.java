@@ -67,8 +67,8 @@ final class ListApi {
                     .orElseThrow(() -> HttpProblem.badRequest("the cursor is invalid")))
             .orElse(ByteString.EMPTY);
     return KeyInterval.ofPrefix(ByteString.copyFrom(query.bytes("prefix")))
-        .and(new KeyInterval(from, to.isEmpty() ? null : to))
-        .and(new KeyInterval(cursor, null));
+        .intersect(new KeyInterval(from, to.isEmpty() ? null : to))
+        .intersect(new KeyInterval(cursor, null));
   }
 
   private int keyBytes(int limit) {

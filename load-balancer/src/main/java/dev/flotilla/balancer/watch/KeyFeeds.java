@@ -22,7 +22,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The feeds of all groups of the sharded store. A group is read only while it has watchers. */
+/**
+ * One change feed per KV group, shared by all watches. A group is read only while it has watchers.
+ */
 public final class KeyFeeds implements AutoCloseable {
   private static final Query STATE =
       Query.newBuilder().setState(GetState.getDefaultInstance()).build();
@@ -33,13 +35,13 @@ public final class KeyFeeds implements AutoCloseable {
   final TaskLoop loop;
   private final MvccService service;
 
-  /** Used on the loop. */
-  private final Set<KeyWatch> open = new LinkedHashSet<>();
+  /** Accessed only on the event loop. */
+  private final Set<KeyWatch> watches = new LinkedHashSet<>();
 
   private boolean closed;
 
   /**
-   * @param loop runs tasks one after another
+   * @param loop a serial executor
    */
   public KeyFeeds(
       MvccService service, List<GroupView> groups, RouterEnvironment environment, Executor loop) {
@@ -62,20 +64,20 @@ public final class KeyFeeds implements AutoCloseable {
     return new KeyWatch(this, range, from, listener);
   }
 
-  /** Reads a group's current position, linearizably. */
-  CompletableFuture<MvccAnswer> state(int group) {
+  /** Reads a group's current revision, linearizably. */
+  CompletableFuture<MvccAnswer> readRevision(int group) {
     return service.execute(
         new MvccRequest.Read(group, STATE, Consistency.LINEARIZABLE, 0, false),
         CallOptions.DEFAULT);
   }
 
   /** Returns false when the balancer is closing. */
-  boolean add(KeyWatch watch) {
-    return !closed && open.add(watch);
+  boolean register(KeyWatch watch) {
+    return !closed && watches.add(watch);
   }
 
-  void forget(KeyWatch watch) {
-    open.remove(watch);
+  void unregister(KeyWatch watch) {
+    watches.remove(watch);
   }
 
   /** Ends all watches. */
@@ -83,7 +85,7 @@ public final class KeyFeeds implements AutoCloseable {
   public void close() {
     loop.execute(() -> {
       closed = true;
-      new ArrayList<>(open).forEach(KeyWatch::fail);
+      new ArrayList<>(watches).forEach(KeyWatch::fail);
     });
   }
 }

@@ -102,7 +102,7 @@ public final class KeyWatch {
   /** Starts the watch. May be called by any thread. */
   public void start() {
     feeds.loop.execute(() -> {
-      if (!closed && feeds.add(this)) {
+      if (!closed && feeds.register(this)) {
         joinAll();
       } else {
         fail();
@@ -120,7 +120,7 @@ public final class KeyWatch {
   /** Retries until the group answers. Other groups deliver changes meanwhile. */
   private void join(int group, boolean missed) {
     feeds.loop.whenDone(
-        feeds.state(group),
+        feeds.readRevision(group),
         (answer, _) -> {
           if (!closed && answer instanceof MvccAnswer.Read now) {
             join(group, now, missed);
@@ -190,7 +190,7 @@ public final class KeyWatch {
 
   private void end() {
     closed = true;
-    feeds.forget(this);
+    feeds.unregister(this);
     watchers.forEach((group, watcher) -> feed(group).remove(watcher));
     watchers.clear();
   }

@@ -65,8 +65,7 @@ final class KeyWatchTest {
 
   private void send(String key, Command command) {
     int slot = Slots.of(ByteString.copyFromUtf8(key).toByteArray());
-    requireNonNull(groups.get(1 + slot / (Slots.COUNT / 2)))
-        .command(command.toByteArray());
+    requireNonNull(groups.get(1 + slot / (Slots.COUNT / 2))).command(command.toByteArray());
   }
 
   private void put(String key, String value, long ttlMillis) {

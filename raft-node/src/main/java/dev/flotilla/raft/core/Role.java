@@ -4,12 +4,12 @@ package dev.flotilla.raft.core;
 public enum Role {
   /** Receives entries from a leader, or waits for one. */
   FOLLOWER,
-  /** Asks whether it could win an election, before it raises its term (thesis 9.6). */
+  /** Asks whether it could win an election, before it raises its term (PreVote, thesis 9.6). */
   PRE_CANDIDATE,
   /** Asks for votes in a new term. */
   CANDIDATE,
   /** The only replica that proposes entries in its term. */
   LEADER,
-  /** Follows a leader and may not campaign. */
+  /** A non-voting member: receives entries, but never campaigns. */
   LEARNER
 }

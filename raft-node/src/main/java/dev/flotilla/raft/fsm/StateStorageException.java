@@ -2,7 +2,7 @@ package dev.flotilla.raft.fsm;
 
 /**
  * The disk under a state machine failed, or the data on it is damaged. The state machine's logic is
- * not at fault, and the process cannot continue.
+ * not at fault. The process cannot continue, except after a {@link NoSpaceException}.
  */
 public class StateStorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -49,10 +49,10 @@ public final class LogRepair implements AutoCloseable {
   private final List<Replay> runs = new ArrayList<>();
   private boolean endReached;
 
-  private final SortedMap<Integer, GroupState> whole = new TreeMap<>();
+  private final SortedMap<Integer, GroupState> intact = new TreeMap<>();
 
   /** Groups that may have lost records, with their remaining state. */
-  private final SortedMap<Integer, GroupState> cut = new TreeMap<>();
+  private final SortedMap<Integer, GroupState> damaged = new TreeMap<>();
 
   private LogRepair(Disk disk, String directory, LogIdentity identity) {
     this.disk = disk;
@@ -80,24 +80,24 @@ public final class LogRepair implements AutoCloseable {
   }
 
   /** Groups that have lost nothing. */
-  public SortedSet<Integer> whole() {
-    return Collections.unmodifiableSortedSet(new TreeSet<>(whole.keySet()));
+  public SortedSet<Integer> intactGroups() {
+    return Collections.unmodifiableSortedSet(new TreeSet<>(intact.keySet()));
   }
 
   /** Groups that may have lost records. Groups missing from the log entirely are not listed. */
-  public SortedSet<Integer> cut() {
-    return Collections.unmodifiableSortedSet(new TreeSet<>(cut.keySet()));
+  public SortedSet<Integer> damagedGroups() {
+    return Collections.unmodifiableSortedSet(new TreeSet<>(damaged.keySet()));
   }
 
   /** The last term and vote in the log; {@link HardState#INITIAL} when there is none. */
   public HardState hardState(int group) {
-    GroupState state = whole.getOrDefault(group, cut.get(group));
+    GroupState state = intact.getOrDefault(group, damaged.get(group));
     return state == null ? HardState.INITIAL : state.hardState();
   }
 
   /** The last membership in the log; {@link Membership#EMPTY} when there is none. */
   public Membership membership(int group) {
-    GroupState state = whole.getOrDefault(group, cut.get(group));
+    GroupState state = intact.getOrDefault(group, damaged.get(group));
     return state == null
         ? Membership.EMPTY
         : new Salvaged(state, new EntryReader(segments, null)).membershipAt(state.lastIndex());
@@ -133,8 +133,8 @@ public final class LogRepair implements AutoCloseable {
     disk.deleteRecursively(staging);
     try (WriteAheadLog copy = WriteAheadLog.open(disk, staging, identity, options)) {
       EntryReader reader = new EntryReader(segments, null);
-      SortedMap<Integer, GroupState> all = new TreeMap<>(whole);
-      all.putAll(cut);
+      SortedMap<Integer, GroupState> all = new TreeMap<>(intact);
+      all.putAll(damaged);
       for (GroupState state : all.values()) {
         copy(state, reader, copy.create(state.group, state.base()), copy);
       }
@@ -301,17 +301,17 @@ public final class LogRepair implements AutoCloseable {
           .groups()
           .forEach((group, state) -> {
             if (isComplete(state)) {
-              whole.put(group, state);
+              intact.put(group, state);
             } else {
               keepNewestComplete(group);
             }
           });
       boolean unexplained =
-          runs.size() == 1 && cut.isEmpty() && validHeaders.size() == scanners.size();
+          runs.size() == 1 && damaged.isEmpty() && validHeaders.size() == scanners.size();
       if (unexplained && validHeaders.contains(0)) {
         // The damage cannot be located, so no group counts as intact.
-        cut.putAll(whole);
-        whole.clear();
+        damaged.putAll(intact);
+        intact.clear();
       }
       return;
     }
@@ -324,7 +324,7 @@ public final class LogRepair implements AutoCloseable {
     for (Replay run : runs.reversed()) {
       GroupState state = run.groups().get(group);
       if (state != null && isComplete(state)) {
-        cut.put(group, state);
+        damaged.put(group, state);
         return;
       }
     }

@@ -181,7 +181,7 @@ public final class ReplicaFile implements AutoCloseable {
    *
    * @throws IOException when the disk fails: no message may reveal them, and the process must end
    */
-  public void keep(HardState hardState) throws IOException {
+  public void saveHardState(HardState hardState) throws IOException {
     if (!hardState.equals(record.hardState())) {
       write(sequence + 1, new ReplicaRecord(record.incarnation(), record.rejoining(), hardState));
     }
@@ -196,7 +196,7 @@ public final class ReplicaFile implements AutoCloseable {
   }
 
   /** The group has registered this incarnation. */
-  public void rejoined() throws IOException {
+  public void clearRejoining() throws IOException {
     if (record.rejoining()) {
       write(sequence + 1, new ReplicaRecord(record.incarnation(), false, record.hardState()));
     }

@@ -113,7 +113,7 @@ public final class NodeRecovery {
       for (RecoveredReplica group : found) {
         DiskFiles.closeAfter(e, group.stateMachine().machine);
       }
-      logs.close(e);
+      logs.closeAfter(e);
       DiskFiles.closeAfter(e, wal);
       throw e;
     }
@@ -132,7 +132,7 @@ public final class NodeRecovery {
       ReplicaIdentity identity = folder.identity();
       if (identity.replacement()
           && membership.incarnationOf(options.node()) == identity.incarnation()) {
-        folder.rejoined();
+        folder.clearRejoining();
       }
       log.info(
           "{} {}: replica {}{}, term {}, log {}..{}, state at {}",

@@ -37,11 +37,7 @@ final class StateRecovery {
    * @param node this node's id
    */
   StateRecovery(
-      ReplicaSpec spec,
-      ReplicaFolder folder,
-      GroupLog stored,
-      SnapshotStore snapshots,
-      int node) {
+      ReplicaSpec spec, ReplicaFolder folder, GroupLog stored, SnapshotStore snapshots, int node) {
     this.spec = spec;
     this.folder = folder;
     this.stored = stored;
@@ -126,9 +122,9 @@ final class StateRecovery {
         throw new LogDamagedException(
             folder.name() + ": " + gap + ", and the group has no other member");
       }
-      folder.resetIdentity(gap, applied.term());
+      folder.renewIncarnation(gap, applied.term());
     } else if (folder.hardState().term() < applied.term()) {
-      folder.resetIdentity(gap, applied.term());
+      folder.renewIncarnation(gap, applied.term());
     }
     log.warn("{}: log reset to index {}", folder.name(), applied.index());
     stored.resetTo(new SnapshotMeta(applied.index(), applied.term(), Membership.EMPTY));

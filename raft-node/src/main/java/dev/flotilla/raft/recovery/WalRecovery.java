@@ -33,10 +33,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Opens the node's log and its replicas' folders, and repairs a damaged log (H34, H35).
  *
- * <p>Every step can be interrupted and repeated. First, each replica that may have lost durable
- * data gets a new identity; it neither votes nor serves until its group has admitted it again. Only
+ * <p>Every step is crash-safe and idempotent. First, each replica that may have lost durable data
+ * gets a new incarnation; it neither votes nor serves until its group has admitted it again. Only
  * then is the log replaced by its intact part. The leader sends the missing entries. Replicas that
- * lost nothing keep their identity.
+ * lost nothing keep their incarnation.
  */
 final class WalRecovery {
   private static final Logger log = LoggerFactory.getLogger(WalRecovery.class);
@@ -48,7 +48,7 @@ final class WalRecovery {
   private final LogIdentity owner;
   private final Map<Integer, ReplicaSpec> specs = new TreeMap<>();
 
-  /** By group: the configured ones, and those that only the damaged log names. */
+  /** By group: the configured groups, and any found only in the damaged log. */
   private final SortedMap<Integer, ReplicaFolder> folders = new TreeMap<>();
 
   WalRecovery(
@@ -66,7 +66,7 @@ final class WalRecovery {
    */
   WriteAheadLog open(boolean hadLog, BackgroundWork background) throws IOException {
     for (int group : specs.keySet()) {
-      find(group);
+      openFolder(group);
     }
     if (hadLog && !WriteAheadLog.exists(disk, WAL)) {
       renewIncarnations(specs.keySet(), "its log is gone", _ -> Salvage.NOTHING);
@@ -96,22 +96,22 @@ final class WalRecovery {
     return folder;
   }
 
-  void close(Exception cause) {
+  void closeAfter(Exception cause) {
     folders.values().forEach(folder -> DiskFiles.closeAfter(cause, folder));
   }
 
-  private Optional<ReplicaFolder> find(int group) throws IOException {
+  private Optional<ReplicaFolder> openFolder(int group) throws IOException {
     ReplicaFolder known = folders.get(group);
     if (known != null) {
       return Optional.of(known);
     }
     Optional<ReplicaFolder> found =
-        ReplicaFolder.open(disk, name(group), owner, group, incarnations(group));
+        ReplicaFolder.open(disk, name(group), owner, group, incarnationRandom(group));
     found.ifPresent(folder -> folders.put(group, folder));
     return found;
   }
 
-  private RandomGenerator incarnations(int group) {
+  private RandomGenerator incarnationRandom(int group) {
     return random.stream("incarnation/g" + group);
   }
 
@@ -133,8 +133,8 @@ final class WalRecovery {
   private void repair(LogDamagedException damage) throws IOException {
     try (LogRepair repair = LogRepair.read(disk, WAL, owner)) {
       Set<Integer> lost = new TreeSet<>(specs.keySet());
-      lost.addAll(repair.cut());
-      lost.removeAll(repair.whole());
+      lost.addAll(repair.damagedGroups());
+      lost.removeAll(repair.intactGroups());
       renewIncarnations(
           lost,
           "a part of its log is damaged (" + damage.getMessage() + ")",
@@ -143,7 +143,7 @@ final class WalRecovery {
       log.warn(
           "{}: the log is repaired: groups {} lost nothing, groups {} rejoin",
           options.name(),
-          repair.whole(),
+          repair.intactGroups(),
           lost);
     }
   }
@@ -172,10 +172,10 @@ final class WalRecovery {
     }
     for (Map.Entry<Integer, HardState> logged : inLog.entrySet()) {
       int group = logged.getKey();
-      Optional<ReplicaFolder> folder = find(group);
+      Optional<ReplicaFolder> folder = openFolder(group);
       if (folder.isPresent()) {
-        folder.get().keep(newer(folder.get().hardState(), logged.getValue(), name(group)));
-        folder.get().resetIdentity(reason, 0);
+        folder.get().saveHardState(newer(folder.get().hardState(), logged.getValue(), name(group)));
+        folder.get().renewIncarnation(reason, 0);
       } else if (specs.containsKey(group)) {
         log.warn("{}: {}; it rejoins its group", name(group), reason);
         folders.put(group, create(group, logged.getValue(), true));
@@ -186,17 +186,17 @@ final class WalRecovery {
   private ReplicaFolder create(int group, HardState hardState, boolean rejoining)
       throws IOException {
     return ReplicaFolder.create(
-        disk, name(group), owner, group, incarnations(group), hardState, rejoining);
+        disk, name(group), owner, group, incarnationRandom(group), hardState, rejoining);
   }
 
-  /** Makes a group's folder and log agree, wherever a crash interrupted an earlier start. */
+  /** Reconciles a group's folder with its log, even after a crash during recovery. */
   private void reconcile(ReplicaSpec spec, WriteAheadLog wal) throws IOException {
     int group = spec.group();
     discardDivergedLog(group, wal);
-    boolean logged = wal.group(group).isPresent();
+    boolean inWal = wal.group(group).isPresent();
     ReplicaFolder folder = folders.get(group);
     if (folder == null) {
-      if (logged) {
+      if (inWal) {
         throw new ReplicaDamagedException(
             name(group) + ": both copies of its term and vote are missing");
       }
@@ -204,22 +204,23 @@ final class WalRecovery {
       folder = create(group, HardState.INITIAL, spec.bootstrap().isEmpty());
       folders.put(group, folder);
     }
-    if (!logged) {
+    if (!inWal) {
       boolean hasHardState = !folder.hardState().equals(HardState.INITIAL);
       if (hasHardState && !folder.hasFreshRejoinIdentity()) {
-        renewIncarnations(Set.of(group), "the group is missing from the write-ahead log", _ -> Salvage.NOTHING);
+        renewIncarnations(
+            Set.of(group), "the group is missing from the write-ahead log", _ -> Salvage.NOTHING);
       }
-      Membership first = folder.isRejoining() ? Membership.EMPTY : spec.bootstrap();
-      wal.create(group, new SnapshotMeta(0, 0, first));
+      Membership initial = folder.isRejoining() ? Membership.EMPTY : spec.bootstrap();
+      wal.create(group, new SnapshotMeta(0, 0, initial));
     } else if (spec.isNew() && wasNeverContacted(folder, wal.group(group).orElseThrow())) {
       log.info("{}: was waiting to join, but the group is declared new", name(group));
-      folder.rejoined();
+      folder.clearRejoining();
       wal.remove(group);
       wal.create(group, new SnapshotMeta(0, 0, spec.bootstrap()));
     }
     HardState inLog = wal.group(group).orElseThrow().hardState();
     HardState newest = newer(folder.hardState(), inLog, folder.name());
-    folder.keep(newest);
+    folder.saveHardState(newest);
     if (!newest.equals(inLog)) {
       wal.group(group).orElseThrow().setHardState(newest);
     }
@@ -228,15 +229,15 @@ final class WalRecovery {
   /** Resets a replica whose log diverged from its group's, so that it rejoins as a new one. */
   private void discardDivergedLog(int group, WriteAheadLog wal) throws IOException {
     ReplicaFolder folder = folders.get(group);
-    if (folder == null || !folder.isLogRefuted()) {
+    if (folder == null || !folder.isLogDiverged()) {
       return;
     }
-    Optional<GroupLog> refuted = wal.group(group);
+    Optional<GroupLog> diverged = wal.group(group);
     renewIncarnations(
         Set.of(group),
         "its log differs from that of a quorum",
-        _ -> refuted.map(Salvage::of).orElse(Salvage.NOTHING));
-    if (refuted.isPresent()) {
+        _ -> diverged.map(Salvage::of).orElse(Salvage.NOTHING));
+    if (diverged.isPresent()) {
       wal.remove(group);
       wal.sync();
     }
@@ -245,7 +246,7 @@ final class WalRecovery {
 
   /**
    * Whether the replica waits for a leader and no peer has contacted it. Any message from a peer,
-   * even a heartbeat, would have left a term.
+   * even a heartbeat, would have raised its term above 0.
    */
   private static boolean wasNeverContacted(ReplicaFolder folder, GroupLog log) {
     return log.base().index() == 0
@@ -256,15 +257,17 @@ final class WalRecovery {
   }
 
   /** The newer of the two stored copies of term and vote. The folder's copy is written first. */
-  static HardState newer(HardState a, HardState b, String name) throws IOException {
-    if (a.term() != b.term()) {
-      return a.term() > b.term() ? a : b;
+  static HardState newer(HardState inFolder, HardState inLog, String name) throws IOException {
+    if (inFolder.term() != inLog.term()) {
+      return inFolder.term() > inLog.term() ? inFolder : inLog;
     }
-    if (a.vote() != b.vote() && a.vote() != HardState.NO_VOTE && b.vote() != HardState.NO_VOTE) {
+    if (inFolder.vote() != inLog.vote()
+        && inFolder.vote() != HardState.NO_VOTE
+        && inLog.vote() != HardState.NO_VOTE) {
       throw new ReplicaDamagedException(
           "%s: conflicting votes in term %s: its folder says node %s, its log says node %s"
-              .formatted(name, a.term(), a.vote(), b.vote()));
+              .formatted(name, inFolder.term(), inFolder.vote(), inLog.vote()));
     }
-    return a.vote() == HardState.NO_VOTE ? b : a;
+    return inFolder.vote() == HardState.NO_VOTE ? inLog : inFolder;
   }
 }

@@ -383,7 +383,7 @@ public final class Replica implements Effects {
       case Effect.UnknownPeerHeard heard -> events.unknownPeer(heard, term);
       case Effect.RemovalLearned learned -> events.removed(learned, term);
       case Effect.LogDiffers differs -> events.logDiffers(differs, term);
-      case Effect.LogDiffersFromQuorum refuted -> throw folder.markLogRefuted(refuted.index());
+      case Effect.LogDiffersFromQuorum diverged -> throw folder.markLogDiverged(diverged.index());
       case Effect.MembershipChanged changed -> {
         members.changed(changed.index());
         publishLeadership();
@@ -454,7 +454,7 @@ public final class Replica implements Effects {
   public void persistHardState() {
     if (writtenHardState != null) {
       try {
-        folder.keep(writtenHardState);
+        folder.saveHardState(writtenHardState);
       } catch (IOException e) {
         throw new StorageFailure("writing term and vote of " + name, e);
       }

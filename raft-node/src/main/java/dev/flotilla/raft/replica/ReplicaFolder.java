@@ -24,7 +24,7 @@ public final class ReplicaFolder implements AutoCloseable {
   private static final String STATE = "/state";
   private static final String SET_ASIDE = "/state.damaged";
   private static final String DAMAGED_MARK = "/STATE-DAMAGED";
-  private static final String REFUTED_MARK = "/LOG-REFUTED";
+  private static final String DIVERGED_MARK = "/LOG-DIVERGED";
 
   private final Disk disk;
   private final String name;
@@ -116,15 +116,15 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /** Durable on return. */
-  public void keep(HardState hardState) throws IOException {
-    file.keep(hardState);
+  public void saveHardState(HardState hardState) throws IOException {
+    file.saveHardState(hardState);
   }
 
   /**
    * Takes a new incarnation durably, because this replica may have lost votes or entries that it
    * had acknowledged. Term and vote are kept, unless {@code minTerm} is higher.
    */
-  public void resetIdentity(String reason, long minTerm) throws IOException {
+  public void renewIncarnation(String reason, long minTerm) throws IOException {
     HardState known = file.record().hardState();
     HardState kept = known.term() >= minTerm ? known : new HardState(minTerm, HardState.NO_VOTE);
     long incarnation = newIncarnation(random, file.record().incarnation());
@@ -140,8 +140,8 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /** The group has admitted this incarnation. */
-  public void rejoined() throws IOException {
-    file.rejoined();
+  public void clearRejoining() throws IOException {
+    file.clearRejoining();
   }
 
   public String state() {
@@ -174,11 +174,11 @@ public final class ReplicaFolder implements AutoCloseable {
   /**
    * Makes the next start replace log, state and identity. Returns the failure that ends the node.
    */
-  StorageFailure markLogRefuted(long index) {
+  StorageFailure markLogDiverged(long index) {
     IOException damage =
         new IOException("a quorum of the group has another log at " + index + " than this replica");
     try {
-      DiskFiles.createMarker(disk, path + REFUTED_MARK);
+      DiskFiles.createMarker(disk, path + DIVERGED_MARK);
     } catch (IOException e) {
       // The mismatch is detected again after the restart.
       damage.addSuppressed(e);
@@ -187,8 +187,8 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /** Whether the log was found to differ from a quorum's before the last restart. */
-  public boolean isLogRefuted() throws IOException {
-    return disk.exists(path + REFUTED_MARK);
+  public boolean isLogDiverged() throws IOException {
+    return disk.exists(path + DIVERGED_MARK);
   }
 
   /**
@@ -198,7 +198,7 @@ public final class ReplicaFolder implements AutoCloseable {
   public void discardDivergedLog() throws IOException {
     disk.deleteRecursively(snapshots());
     quarantineState();
-    disk.delete(path + REFUTED_MARK);
+    disk.delete(path + DIVERGED_MARK);
     disk.syncDirectory(path);
   }
 

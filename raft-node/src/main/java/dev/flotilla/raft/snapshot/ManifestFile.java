@@ -97,19 +97,20 @@ final class ManifestFile {
    */
   static Optional<String> validationError(SnapshotManifest manifest, int group) {
     if (manifest.getFormatVersion() != FORMAT_VERSION) {
-      return Optional.of("snapshot format " + manifest.getFormatVersion() + " is not known");
+      return Optional.of("unsupported snapshot format " + manifest.getFormatVersion());
     }
     if (manifest.getGroup() != group) {
       return Optional.of("a snapshot of group " + manifest.getGroup() + ", not " + group);
     }
     if (manifest.getIndex() < 1 || manifest.getTerm() < 1) {
       return Optional.of(
-          "a snapshot at index %d of term %d".formatted(manifest.getIndex(), manifest.getTerm()));
+          "invalid snapshot index %d or term %d"
+              .formatted(manifest.getIndex(), manifest.getTerm()));
     }
     try {
       MembershipCodec.decode(manifest.getMembership().toByteArray());
     } catch (IllegalArgumentException e) {
-      return Optional.of("its membership is impossible: " + e.getMessage());
+      return Optional.of("invalid membership: " + e.getMessage());
     }
     return fileListError(manifest);
   }
@@ -123,11 +124,11 @@ final class ManifestFile {
     for (SnapshotFile file : manifest.getFilesList()) {
       String name = file.getName();
       if (!isPlainName(name) || !names.add(name)) {
-        return Optional.of("file name '" + name + "' is not usable");
+        return Optional.of("invalid or duplicate file name '" + name + "'");
       }
       total += file.getSizeBytes();
       if (file.getSizeBytes() < 0 || total < 0) {
-        return Optional.of("file '" + name + "' has an impossible size");
+        return Optional.of("invalid size of file '" + name + "'");
       }
     }
     return Optional.empty();

@@ -50,8 +50,8 @@ final class MethodAccess implements ServerInterceptor {
           row(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
   /**
-   * Methods restricted to local callers without TLS. Bootstrap is exempt: it affects only nodes without
-   * data, and the first election needs all voters, so a bogus call cannot harm data.
+   * Methods restricted to local callers without TLS. Bootstrap is exempt: it affects only nodes
+   * without data, and the first election needs all voters, so a bogus call cannot harm data.
    */
   private static final Set<String> CHANGES =
       Set.of(

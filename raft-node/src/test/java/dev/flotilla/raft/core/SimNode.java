@@ -390,8 +390,8 @@ final class SimNode {
       case Effect.UnknownPeerHeard heard -> cluster.mark("unknown peer heard");
       case Effect.RemovalLearned learned -> cluster.mark("removal learned");
       case Effect.LogDiffers differs -> throw new AssertionError("n" + id + ": " + differs);
-      case Effect.LogDiffersFromQuorum refuted ->
-          throw new AssertionError("n" + id + ": " + refuted);
+      case Effect.LogDiffersFromQuorum diverged ->
+          throw new AssertionError("n" + id + ": " + diverged);
       case Effect.MembershipChanged changed -> {
         markSteps(changed.membership());
         effective = changed.membership();

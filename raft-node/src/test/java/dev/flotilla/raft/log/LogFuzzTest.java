@@ -71,7 +71,7 @@ final class LogFuzzTest {
     ReplicaRecord second = new ReplicaRecord(77, false, new HardState(5, 1));
     ReplicaFile file = ReplicaFile.create(disk, folder, Logs.IDENTITY, 3, first);
     byte[] older = disk.content(folder + "/replica-a");
-    file.keep(second.hardState());
+    file.saveHardState(second.hardState());
     file.close();
     Fuzzer.of("term and vote")
         .allow(ReplicaDamagedException.class)

@@ -90,8 +90,9 @@ final class LogRepairTest {
       return LogModel.of(Logs.open(damaged)).keySet();
     } catch (LogDamagedException e) {
       try (LogRepair salvage = LogRepair.read(damaged, "wal", Logs.IDENTITY)) {
-        Set<Integer> whole = salvage.whole();
-        assertThat(whole).allSatisfy(group -> assertThat(salvage.cut()).doesNotContain(group));
+        Set<Integer> whole = salvage.intactGroups();
+        assertThat(whole)
+            .allSatisfy(group -> assertThat(salvage.damagedGroups()).doesNotContain(group));
         salvage.replaceLog(Logs.TINY);
         return whole;
       }

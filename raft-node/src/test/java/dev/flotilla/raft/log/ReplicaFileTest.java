@@ -37,8 +37,8 @@ final class ReplicaFileTest {
   void whatWasKeptIsThereAfterAPowerLoss() throws IOException {
     assertThat(ReplicaFile.open(disk, FOLDER, Logs.IDENTITY, 3)).isEmpty();
     ReplicaFile file = create();
-    file.keep(new HardState(5, 0));
-    file.keep(new HardState(5, 1));
+    file.saveHardState(new HardState(5, 0));
+    file.saveHardState(new HardState(5, 1));
     disk.crashLosingAllUnsynced();
     assertThat(reopened(disk)).isEqualTo(new ReplicaRecord(77, false, new HardState(5, 1)));
   }
@@ -50,7 +50,7 @@ final class ReplicaFileTest {
     disk.crashLosingAllUnsynced();
     assertThat(reopened(disk)).isEqualTo(new ReplicaRecord(78, true, new HardState(6, 2)));
     file = ReplicaFile.open(disk, FOLDER, Logs.IDENTITY, 3).orElseThrow();
-    file.rejoined();
+    file.clearRejoining();
     disk.crashLosingAllUnsynced();
     assertThat(reopened(disk)).isEqualTo(new ReplicaRecord(78, false, new HardState(6, 2)));
   }
@@ -58,7 +58,7 @@ final class ReplicaFileTest {
   /** H10, H11: a vote that was told is on disk; one copy is enough to know it. */
   @Test
   void anyFlippedBitInOneCopyIsRepairedFromTheOther() throws IOException {
-    create().keep(new HardState(9, 3));
+    create().saveHardState(new HardState(9, 3));
     disk.kill();
     for (String path : new String[] {A, B}) {
       for (int at = 0; at < 512; at++) {
@@ -126,7 +126,7 @@ final class ReplicaFileTest {
                 each, FOLDER, Logs.IDENTITY, 3, new ReplicaRecord(5, false, HardState.INITIAL));
         created = true;
         for (int term = 1; term < 20; term++) {
-          file.keep(new HardState(term, 1));
+          file.saveHardState(new HardState(term, 1));
           told = new HardState(term, 1);
         }
       } catch (PowerLoss e) {
@@ -169,7 +169,7 @@ final class ReplicaFileTest {
           assertThat(file.record().hardState().term()).isBetween(told, told + 1);
           told = file.record().hardState().term();
           while (true) {
-            file.keep(new HardState(told + 1, 1));
+            file.saveHardState(new HardState(told + 1, 1));
             told++;
           }
         } catch (PowerLoss e) {

@@ -104,11 +104,11 @@ public final class InvariantChecker implements RunObserver {
         continue;
       }
       ReplicaChecks replica = replica(host.id(), group);
-      if (!host.isImpaired()) {
+      if (!host.isDamaged()) {
         replica.checkIdentity(view.status());
       }
       replica.durability.check(view, logs(group)::isCommitted);
-      StateMachine machine = host.machine(group);
+      StateMachine machine = host.stateMachine(group);
       marks.hitIf(
           machine != null && machine.applied().index() < view.status().lastIndex(),
           Mark.STATE_BEHIND_LOG_AT_START);
@@ -124,13 +124,13 @@ public final class InvariantChecker implements RunObserver {
       logs(group).forget(host.id());
     }
     marks.hitIf(
-        how.startsWith("could not start") && host.isImpaired(), Mark.DAMAGE_REFUSED_AT_START);
+        how.startsWith("could not start") && host.isDamaged(), Mark.DAMAGE_REFUSED_AT_START);
     marks.hitIf(how.startsWith("power"), Mark.POWER_LOST);
     marks.hitIf(how.startsWith("power cut inside"), Mark.POWER_CUT_INSIDE_A_PASS);
     marks.hitIf(world.hosts().stream().noneMatch(Host::isUp), Mark.ALL_NODES_DOWN);
     if (how.startsWith("could not start")) {
       marks.hit(Mark.START_FAILED);
-      if (!host.hasStorageFault() && !host.isImpaired()) {
+      if (!host.hasStorageFault() && !host.isDamaged()) {
         world.report(
             new Violation("a node can start from what it left", "n" + host.id() + " " + how));
       }
@@ -146,22 +146,22 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void passed(Host host, String agent) {
+  public void passed(Host host, String thread) {
     passes++;
-    world.trace().event(host.id(), agent, 0, 0, 0);
+    world.trace().event(host.id(), thread, 0, 0, 0);
     for (int group : host.groups()) {
       ReplicaView view = host.view(group);
       if (view != null) {
         check(host, group, view);
-        if (agent.equals(Host.LOOP)) {
+        if (thread.equals(Host.LOOP)) {
           ReplicaChecks replica = replica(host.id(), group);
           replica.contact.check(view.status());
           replica.rounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
         }
       }
     }
-    if (host.isImpaired() && hasRejoined(host)) {
-      host.setImpaired(false);
+    if (host.isDamaged() && hasRejoined(host)) {
+      host.setDamaged(false);
       marks.hit(Mark.DAMAGED_REPLICA_WHOLE_AGAIN);
       world.trace().note(host.id(), "whole again");
     }
@@ -358,7 +358,7 @@ public final class InvariantChecker implements RunObserver {
       }
       case PROGRESS -> {
         SnapshotProgress progress = message.getProgress();
-        if (progress.getStatus() == SnapshotStatus.SNAPSHOT_STATUS_COMPLETE && !host.isImpaired()) {
+        if (progress.getStatus() == SnapshotStatus.SNAPSHOT_STATUS_COMPLETE && !host.isDamaged()) {
           checkStored(host, message.getGroup(), progress.getIndex(), "");
         }
       }
@@ -379,7 +379,7 @@ public final class InvariantChecker implements RunObserver {
 
   @Override
   public void answersRead(Host host, int group, ReadArrival arrival) {
-    StateMachine machine = host.machine(group);
+    StateMachine machine = host.stateMachine(group);
     if (machine != null && machine.applied().index() < arrival.committedIndex()) {
       throw new Violation(
           "reads see what was committed before",
@@ -398,7 +398,7 @@ public final class InvariantChecker implements RunObserver {
 
   /** Checks that the term, vote and acknowledged entry are durable when a message is sent. */
   private void checkImage(Host host, int group, long index, long term) {
-    if (host.isImpaired()) {
+    if (host.isDamaged()) {
       return;
     }
     try (DurableImage image = new DurableImage(host, wal)) {
@@ -414,8 +414,8 @@ public final class InvariantChecker implements RunObserver {
 
   /** If the log's base is ahead of the state machine, its snapshot must be durable (H33, H42). */
   private void checkSnapshotOf(Host host, int group, SnapshotMeta base) {
-    StateMachine machine = host.machine(group);
-    if (machine == null || machine.applied().index() >= base.index() || host.isImpaired()) {
+    StateMachine machine = host.stateMachine(group);
+    if (machine == null || machine.applied().index() >= base.index() || host.isDamaged()) {
       return;
     }
     checkStored(host, group, base.index(), "/" + base.index() + "-" + base.term());
@@ -464,7 +464,7 @@ public final class InvariantChecker implements RunObserver {
     int holders = 0;
     for (int node : voters) {
       Host host = world.host(node);
-      if (host.isImpaired()) {
+      if (host.isDamaged()) {
         holders++; // it may have had the entry before the damage
         continue;
       }

@@ -140,7 +140,7 @@ public final class Nemesis {
     boolean othersAreIntact =
         host.groups().stream()
             .flatMap(group -> world.hostsOf(group).stream())
-            .noneMatch(node -> node != host.id() && world.host(node).isImpaired());
+            .noneMatch(node -> node != host.id() && world.host(node).isDamaged());
     if (othersAreIntact && host.groups().stream().allMatch(this::isSettled)) {
       damage.run();
       later(fault, host::start);

@@ -196,7 +196,7 @@ final class BalancerLink implements NodeChannel {
         return;
       }
       ByteString bytes = batch.toByteString();
-      host.afterWaiting(
+      host.afterDiskDelay(
           generation,
           () ->
               world

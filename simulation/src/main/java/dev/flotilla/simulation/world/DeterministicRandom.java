@@ -24,7 +24,7 @@ public final class DeterministicRandom {
   }
 
   /** Derives another number. */
-  public static long again(long roll) {
+  public static long next(long roll) {
     return mix(roll + GOLDEN);
   }
 

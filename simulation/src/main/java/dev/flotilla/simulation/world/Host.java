@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A machine: a disk and clocks that persist, and a node process that starts and ends. */
 public final class Host {
-  /** The agent that runs the event loop. */
+  /** The thread that runs the event loop. */
   public static final String LOOP = "loop";
 
   /** One node process. */
   private record NodeProcess(
-      int number, NodeRuntime runtime, NodePort port, List<SimulatedAgent> agents) {}
+      int generation, NodeRuntime runtime, NodePort port, List<SimulatedThread> threads) {}
 
   /** Why a process ended by itself. */
   public record Exit(int code, String reason) {}
@@ -41,7 +41,7 @@ public final class Host {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDisk diskFaults = new HostDisk(this);
   private final HostClock clock;
-  private final Map<Integer, StateMachine> machines = new TreeMap<>();
+  private final Map<Integer, StateMachine> stateMachines = new TreeMap<>();
   private @Nullable NodeProcess process;
   private int startCount;
   private long pausedUntilNanos;
@@ -49,7 +49,7 @@ public final class Host {
   private boolean powerCut;
   private boolean storageFailed;
   private boolean spaceLimited;
-  private boolean impaired;
+  private boolean damaged;
 
   private boolean lostDisk;
 
@@ -64,7 +64,7 @@ public final class Host {
     return id;
   }
 
-  /** The groups that it hosts a replica of, now or from its next start. */
+  /** The groups with a replica on this host, whether it is up or down. */
   public List<Integer> groups() {
     return world.groupsOf(id);
   }
@@ -95,14 +95,14 @@ public final class Host {
     return process == null ? null : process.runtime().loop().view(group);
   }
 
-  public @Nullable StateMachine machine(int group) {
-    return process == null ? null : machines.get(group);
+  public @Nullable StateMachine stateMachine(int group) {
+    return process == null ? null : stateMachines.get(group);
   }
 
   /** Wraps a state machine, so that the observer checks its calls. */
-  public StateMachine watch(int group, StateMachine machine) {
+  public StateMachine instrument(int group, StateMachine machine) {
     StateMachine watched = world.observer().watched(this, group, machine);
-    machines.put(group, watched);
+    stateMachines.put(group, watched);
     return watched;
   }
 
@@ -118,21 +118,18 @@ public final class Host {
     return exit;
   }
 
-  /** Whether disk faults explain a failure of this process or of its start. */
+  /** Whether an I/O error was injected since the last start, or disk space is limited. */
   public boolean hasStorageFault() {
     return storageFailed || spaceLimited;
   }
 
-  /**
-   * Whether faults have destroyed or changed data, and the groups have not admitted the node again
-   * yet.
-   */
-  public boolean isImpaired() {
-    return impaired;
+  /** Whether the node has lost or corrupt data, and has not rejoined its groups yet. */
+  public boolean isDamaged() {
+    return damaged;
   }
 
-  public void setImpaired(boolean now) {
-    impaired = now;
+  public void setDamaged(boolean damaged) {
+    this.damaged = damaged;
   }
 
   /** Whether the disk was ever wiped. Such a node must not bootstrap its groups again (H50). */
@@ -153,8 +150,8 @@ public final class Host {
   }
 
   /** Runs the action after the current pass's disk delay, unless the process has died by then. */
-  void afterWaiting(int number, Runnable action) {
-    long waited = clock.waitedNanos();
+  void afterDiskDelay(int generation, Runnable action) {
+    long waited = clock.diskDelayNanos();
     if (waited == 0) {
       action.run();
       return;
@@ -164,14 +161,14 @@ public final class Host {
         .after(
             waited,
             () -> {
-              if (isRunning(number)) {
+              if (isRunning(generation)) {
                 action.run();
               }
             });
   }
 
-  boolean isRunning(int number) {
-    return process != null && process.number() == number && !powerCut;
+  boolean isRunning(int generation) {
+    return process != null && process.generation() == generation && !powerCut;
   }
 
   Transport.@Nullable Receiver receiver() {
@@ -218,7 +215,7 @@ public final class Host {
     if (process == null) {
       start();
     } else {
-      process.agents().forEach(SimulatedAgent::wake);
+      process.threads().forEach(SimulatedThread::wake);
     }
   }
 
@@ -227,12 +224,12 @@ public final class Host {
     if (process != null) {
       return;
     }
-    int number = ++startCount;
+    int generation = ++startCount;
     powerCut = false;
     storageFailed = false;
     exit = null;
-    NodePort port = new NodePort(world, this, number);
-    machines.clear();
+    NodePort port = new NodePort(world, this, generation);
+    stateMachines.clear();
     NodeRuntime runtime;
     try {
       runtime =
@@ -242,41 +239,42 @@ public final class Host {
                   clock,
                   disk,
                   port,
-                  new SeededStreams(world.random().roll(id, number) ^ startCount)),
+                  new SeededStreams(world.random().roll(id, generation) ^ startCount)),
               world.settings().replicas(this),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
     } catch (HostDisk.PowerCut e) {
-      clock.takeBlockedNanos();
+      clock.takeDiskDelayNanos();
       world.trace().note(id, "power cut while starting");
       startLater();
       return;
     } catch (IOException | RuntimeException e) {
-      clock.takeBlockedNanos();
+      clock.takeDiskDelayNanos();
       world.observer().ended(this, "could not start: " + e);
       disk.kill();
-      if (impaired && !hasStorageFault()) {
+      if (damaged && !hasStorageFault()) {
         wipe(); // as the operator is advised to do
       }
       startLater();
       return;
     }
-    long from = world.timeline().nowNanos() + clock.takeBlockedNanos();
-    SimulatedAgent loop = new SimulatedAgent(this, LOOP, id * 10L + 1, from, runtime.loop()::pass);
-    SimulatedAgent applier =
-        new SimulatedAgent(this, "applier", id * 10L + 2, from, runtime.applier()::pass);
-    SimulatedAgent snapshots =
-        new SimulatedAgent(this, "snapshots", id * 10L + 3, from, runtime.snapshots()::pass);
+    long from = world.timeline().nowNanos() + clock.takeDiskDelayNanos();
+    SimulatedThread loop =
+        new SimulatedThread(this, LOOP, id * 10L + 1, from, runtime.loop()::pass);
+    SimulatedThread applier =
+        new SimulatedThread(this, "applier", id * 10L + 2, from, runtime.applier()::pass);
+    SimulatedThread snapshots =
+        new SimulatedThread(this, "snapshots", id * 10L + 3, from, runtime.snapshots()::pass);
     runtime.loop().onEvents(loop::wake);
     runtime.applier().onWork(applier::wake);
     runtime.snapshots().onWork(snapshots::wake);
-    List<SimulatedAgent> agents = List.of(loop, applier, snapshots);
-    process = new NodeProcess(number, runtime, port, agents);
-    world.trace().event(id, "start", number, 0, 0);
-    inspect(() -> world.observer().started(this));
+    List<SimulatedThread> threads = List.of(loop, applier, snapshots);
+    process = new NodeProcess(generation, runtime, port, threads);
+    world.trace().event(id, "start", generation, 0, 0);
+    withoutDiskFaults(() -> world.observer().started(this));
     port.start(runtime.receiver());
     world.connected(this);
-    agents.forEach(SimulatedAgent::wake);
+    threads.forEach(SimulatedThread::wake);
   }
 
   private void startLater() {
@@ -303,9 +301,9 @@ public final class Host {
   public void wipe() {
     kill();
     setFreeBytes(-1);
-    impaired = true;
+    damaged = true;
     lostDisk = true;
-    inspect(this::deleteEverything);
+    withoutDiskFaults(this::deleteEverything);
     world.trace().event(id, "wipe", 0, 0, 0);
   }
 
@@ -326,11 +324,10 @@ public final class Host {
    * @param roll selects the file, the byte and the bit
    */
   public void flipBit(long roll) {
-    // Without a later record that proves them durable, damaged records at the end of a log look
-    // like a torn write.
+    // Skips a log that is not sealed: damage in its tail would look like a torn write.
     boolean sealed = process != null && process.runtime().loop().isLogSealed();
     kill();
-    inspect(this::writeEverythingBack);
+    withoutDiskFaults(this::syncAllFiles);
     List<Map.Entry<String, Long>> files =
         disk.files().entrySet().stream()
             .filter(file -> file.getValue() > 0)
@@ -340,8 +337,8 @@ public final class Host {
       return;
     }
     Map.Entry<String, Long> file = files.get((int) DeterministicRandom.below(roll, files.size()));
-    long at = DeterministicRandom.below(DeterministicRandom.again(roll), file.getValue());
-    impaired = true;
+    long at = DeterministicRandom.below(DeterministicRandom.next(roll), file.getValue());
+    damaged = true;
     try {
       disk.flipBit(file.getKey(), at, (int) DeterministicRandom.below(roll >>> 7, 8));
     } catch (IOException e) {
@@ -351,7 +348,7 @@ public final class Host {
   }
 
   /** Syncs all files. On a real machine, background write-back happens long before bit rot. */
-  private void writeEverythingBack() {
+  private void syncAllFiles() {
     try {
       for (String path : disk.files().keySet()) {
         try (DiskFile file = disk.open(path, Disk.OpenMode.READ_WRITE)) {
@@ -369,27 +366,27 @@ public final class Host {
     disk.crash(random);
   }
 
-  void powerCutInside() {
+  void losePowerDuringIo() {
     powerCut = true;
     crashDisk();
   }
 
-  private void end(String how, boolean noticed) {
+  private void end(String reason, boolean notifyPeers) {
     NodeProcess ending = process;
     if (ending == null) {
       return;
     }
     process = null;
-    ending.agents().forEach(SimulatedAgent::end);
-    world.trace().event(id, how, ending.number(), 0, 0);
-    world.observer().ended(this, how);
-    if (noticed) {
+    ending.threads().forEach(SimulatedThread::end);
+    world.trace().event(id, reason, ending.generation(), 0, 0);
+    world.observer().ended(this, reason);
+    if (notifyPeers) {
       world.disconnected(this);
     }
   }
 
-  /** Runs a pass of an agent and checks the result. */
-  long pass(String agent, LongSupplier pass) {
+  /** Runs a pass of a thread and checks the result. */
+  long pass(String thread, LongSupplier pass) {
     long delay;
     try {
       delay = pass.getAsLong();
@@ -409,12 +406,12 @@ public final class Host {
       startLater();
       return Long.MAX_VALUE;
     }
-    inspect(() -> world.observer().passed(this, agent));
+    withoutDiskFaults(() -> world.observer().passed(this, thread));
     return delay;
   }
 
   /** Runs a check, or the simulator's own work on the disk, without disk faults. */
-  void inspect(Runnable check) {
+  void withoutDiskFaults(Runnable check) {
     diskFaults.setSuspended(true);
     try {
       world.check(check);

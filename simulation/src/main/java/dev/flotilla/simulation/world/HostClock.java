@@ -17,7 +17,7 @@ public final class HostClock implements Clock {
   private final long driftPerMillion;
   private long wallOffsetMillis;
   private long maxWallOffsetMillis;
-  private long waitedNanos;
+  private long diskDelayNanos;
 
   HostClock(Timeline timeline, long originNanos, long driftPerMillion) {
     this.timeline = timeline;
@@ -27,7 +27,7 @@ public final class HostClock implements Clock {
 
   @Override
   public long nanoTime() {
-    long now = timeline.nowNanos() + waitedNanos;
+    long now = timeline.nowNanos() + diskDelayNanos;
     return originNanos + now + now * driftPerMillion / PER_MILLION;
   }
 
@@ -35,7 +35,7 @@ public final class HostClock implements Clock {
   public long wallMillis() {
     return WALL_ORIGIN_MILLIS
         + wallOffsetMillis
-        + (timeline.nowNanos() + waitedNanos) / PER_MILLION;
+        + (timeline.nowNanos() + diskDelayNanos) / PER_MILLION;
   }
 
   public void jumpWall(long millis) {
@@ -53,17 +53,17 @@ public final class HostClock implements Clock {
 
   /** Adds a simulated disk delay to the current pass. */
   void waitInside(long nanos) {
-    waitedNanos += nanos;
+    diskDelayNanos += nanos;
   }
 
-  long waitedNanos() {
-    return waitedNanos;
+  long diskDelayNanos() {
+    return diskDelayNanos;
   }
 
   /** Returns and resets the current pass's total delay. */
-  long takeBlockedNanos() {
-    long waited = waitedNanos;
-    waitedNanos = 0;
+  long takeDiskDelayNanos() {
+    long waited = diskDelayNanos;
+    diskDelayNanos = 0;
     return waited;
   }
 }

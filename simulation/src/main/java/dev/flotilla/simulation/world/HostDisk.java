@@ -73,7 +73,7 @@ public final class HostDisk implements SimulatedDisk.Faults {
       case WRITE, TRUNCATE, RENAME, DELETE, SYNC_DIRECTORY, CREATE -> maybeCutPower();
       case SYNC -> {
         maybeCutPower();
-        if (syncNanos > 0 && host.clock().waitedNanos() < MAX_WAIT_NANOS) {
+        if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
           host.clock().waitInside(syncNanos);
         }
         if (syncsToFailure > 0 && --syncsToFailure == 0) {
@@ -93,7 +93,7 @@ public final class HostDisk implements SimulatedDisk.Faults {
 
   private void maybeCutPower() {
     if (operationsToPowerCut > 0 && --operationsToPowerCut == 0) {
-      host.powerCutInside();
+      host.losePowerDuringIo();
       throw new PowerCut();
     }
   }

@@ -36,7 +36,7 @@ final class NodePort implements Transport {
     if (!host.isRunning(generation)) {
       return;
     }
-    host.inspect(() -> world.observer().sending(host, batch));
+    host.withoutDiskFaults(() -> world.observer().sending(host, batch));
     ByteString bytes = batch.toByteString();
     send(
         toNode,
@@ -56,7 +56,7 @@ final class NodePort implements Transport {
             onArrival.accept(target);
           }
         };
-    host.afterWaiting(generation, () -> world.network().send(host.id(), toNode, kind, delivery));
+    host.afterDiskDelay(generation, () -> world.network().send(host.id(), toNode, kind, delivery));
   }
 
   @Override

@@ -12,8 +12,8 @@ public interface RunObserver {
 
   void ended(Host host, String how);
 
-  /** A pass of one of the node's agents has ended. */
-  void passed(Host host, String agent);
+  /** A pass of one of the node's threads has ended. */
+  void passed(Host host, String thread);
 
   void sending(Host host, MessageBatch batch);
 

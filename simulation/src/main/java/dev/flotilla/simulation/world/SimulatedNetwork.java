@@ -71,16 +71,16 @@ public final class SimulatedNetwork {
       return;
     }
     deliver(from, to, link, roll, delivery);
-    roll = DeterministicRandom.again(roll);
+    roll = DeterministicRandom.next(roll);
     if (hits(roll, conditions.repeatPerMillion())) {
       marks.hitOnce(Mark.MESSAGE_REPEATED);
-      deliver(from, to, link, DeterministicRandom.again(roll), delivery);
+      deliver(from, to, link, DeterministicRandom.next(roll), delivery);
     }
-    roll = DeterministicRandom.again(roll);
+    roll = DeterministicRandom.next(roll);
     if (hits(roll, conditions.replayPerMillion())) {
       marks.hitOnce(Mark.OLD_MESSAGE_REPLAYED);
       timeline.after(
-          DeterministicRandom.below(DeterministicRandom.again(roll), MAX_REPLAY_NANOS),
+          DeterministicRandom.below(DeterministicRandom.next(roll), MAX_REPLAY_NANOS),
           () -> {
             if (!healed) {
               arrive(from, to, delivery);
@@ -99,7 +99,7 @@ public final class SimulatedNetwork {
     long roll = roll(from, to, StreamKind.CLIENT, link);
     long at =
         Math.max(
-            link.lastArrivalNanos, timeline.nowNanos() + delay(DeterministicRandom.again(roll)));
+            link.lastArrivalNanos, timeline.nowNanos() + delay(DeterministicRandom.next(roll)));
     link.lastArrivalNanos = at;
     timeline.at(at, () -> arrive(from, to, delivery));
     if (hits(roll, conditions.lossPerMillion())) {
@@ -128,9 +128,9 @@ public final class SimulatedNetwork {
   private long delay(long roll) {
     long delay =
         conditions.delayNanos() + DeterministicRandom.below(roll, conditions.spreadNanos() + 1);
-    long slow = DeterministicRandom.again(roll);
+    long slow = DeterministicRandom.next(roll);
     return hits(slow, conditions.slowPerMillion())
-        ? delay + DeterministicRandom.below(DeterministicRandom.again(slow), conditions.slowNanos())
+        ? delay + DeterministicRandom.below(DeterministicRandom.next(slow), conditions.slowNanos())
         : delay;
   }
 

@@ -116,7 +116,7 @@ final class DrivenCore implements Effects {
     switch (effect) {
       case Effect.Append(List<Entry> entries) -> lastIndex = entries.getLast().index();
       case Effect.PersistHardState(HardState state) -> hardState = state;
-      case Effect.Send(Message message, Effect.Durability when) -> {
+      case Effect.Send(Message message, Effect.SendTiming when) -> {
         sent++;
         if (message instanceof Message.Heartbeat heartbeat) {
           round = heartbeat.round();

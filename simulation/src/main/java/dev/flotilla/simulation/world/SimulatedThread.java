@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
  * or a deadline is reached, but not while an earlier pass waits for a slow disk or the host is
  * suspended.
  */
-final class SimulatedAgent {
+final class SimulatedThread {
   /** The cost of a pass, and so the minimum time between two. */
   private static final long PASS_NANOS = 50_000;
 
@@ -26,7 +26,7 @@ final class SimulatedAgent {
    * @param pass runs one iteration and returns the nanoseconds until the next, or {@code
    *     Long.MAX_VALUE} for none
    */
-  SimulatedAgent(Host host, String name, long randomStream, long fromNanos, LongSupplier pass) {
+  SimulatedThread(Host host, String name, long randomStream, long fromNanos, LongSupplier pass) {
     this.busyUntilNanos = fromNanos;
     this.host = host;
     this.name = name;
@@ -67,7 +67,7 @@ final class SimulatedAgent {
       return;
     }
     long delay = host.pass(name, pass);
-    long waited = host.clock().takeBlockedNanos();
+    long waited = host.clock().takeDiskDelayNanos();
     busyUntilNanos = now + waited + PASS_NANOS;
     if (delay != Long.MAX_VALUE) {
       schedule(delay > Long.MAX_VALUE - now ? Long.MAX_VALUE - 1 : now + waited + delay);

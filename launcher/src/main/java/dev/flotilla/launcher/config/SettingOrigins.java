@@ -7,26 +7,26 @@ import java.util.TreeSet;
 
 /**
  * The source of each key's value: a line of the file, a flag or an environment variable. Keys are
- * paths, as in {@code nodes.n1.grpc}. A missing key has the place of its section.
+ * paths, as in {@code nodes.n1.grpc}. A missing key has the origin of its section.
  */
-final class KeyLocations {
+final class SettingOrigins {
   private final String file;
-  private final Map<String, String> places = new HashMap<>();
+  private final Map<String, String> origins = new HashMap<>();
 
-  KeyLocations(String file) {
+  SettingOrigins(String file) {
     this.file = file;
   }
 
-  void put(String path, String place) {
-    places.put(path, place);
+  void put(String path, String origin) {
+    origins.put(path, origin);
   }
 
   ConfigException error(String path, String problem) {
-    return new ConfigException(places.getOrDefault(path, file), path + ": " + problem);
+    return new ConfigException(origins.getOrDefault(path, file), path + ": " + problem);
   }
 
   /** All valid keys, including those of the list items in the file. */
   Set<String> paths() {
-    return new TreeSet<>(places.keySet());
+    return new TreeSet<>(origins.keySet());
   }
 }
