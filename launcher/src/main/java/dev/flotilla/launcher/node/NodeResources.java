@@ -18,10 +18,10 @@ import java.util.concurrent.TimeUnit;
  * threads. Close it after the last node.
  *
  * @param flushes runs the background flushes of the replicas' write-back caches
- * @param cacheBytes heap limit for each replica's write-back cache, and for its history of changes
+ * @param bytesPerShare heap for each share of the write-back caches
  */
 public record NodeResources(
-    Network network, RocksDbResources engines, ExecutorService flushes, int cacheBytes)
+    Network network, RocksDbResources engines, ExecutorService flushes, long bytesPerShare)
     implements AutoCloseable {
 
   /** All write-back caches together get 1/HEAP_PART of the heap, as do all change histories. */
@@ -47,18 +47,28 @@ public record NodeResources(
     int threads = Math.min(nodes.size(), Math.max(1, Runtime.getRuntime().availableProcessors()));
     List<ClusterConfig.Group> replicas =
         nodes.stream().flatMap(node -> config.groupsOf(node).stream()).toList();
-    long withData = replicas.stream().filter(group -> !group.isMeta()).count();
-    long cacheBytes = Runtime.getRuntime().maxMemory() / HEAP_PART / Math.max(1, withData);
+    int shares = replicas.stream().mapToInt(NodeResources::shares).sum();
     return new NodeResources(
         new Network(threads),
         new RocksDbResources(),
         flushes(Math.max(1, replicas.size())),
-        Math.clamp(cacheBytes, MIN_CACHE_BYTES, MAX_CACHE_BYTES));
+        Runtime.getRuntime().maxMemory() / HEAP_PART / Math.max(1, shares));
   }
 
-  /** The group {@code meta} is small and rarely written, so it leaves the memory to the others. */
+  /** Heap limit for a replica's write-back cache, and for its history of changes. */
   int cacheBytes(ClusterConfig.Group group) {
-    return group.isMeta() ? MIN_CACHE_BYTES : cacheBytes;
+    return Math.clamp(shares(group) * bytesPerShare, MIN_CACHE_BYTES, MAX_CACHE_BYTES);
+  }
+
+  /**
+   * Sharded groups get most of the memory: they have the most keys, and every write reads the
+   * record that it replaces. The group {@code meta} is small and rarely written.
+   */
+  private static int shares(ClusterConfig.Group group) {
+    return switch (group.kind()) {
+      case KV -> 8;
+      case MVCC -> group.isMeta() ? 0 : 1;
+    };
   }
 
   /** A replica has at most one flush pending, so the queue has room for all of them. */
