@@ -1,8 +1,9 @@
 package dev.flotilla.kv.state;
 
-import java.util.Arrays;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,7 @@ public final class SessionTable {
    * Sessions used by the current apply. Cached so that a large session is read and written once per
    * batch instead of once per command.
    */
-  private final NavigableMap<byte[], CachedSession> open = new TreeMap<>(Arrays::compareUnsigned);
+  private final SequencedMap<ByteBuffer, CachedSession> open = new LinkedHashMap<>();
 
   /**
    * @param limits supplies the current limits for each command
@@ -47,7 +48,7 @@ public final class SessionTable {
     this.state = state;
     this.expiry = expiry;
     this.limits = limits;
-    state.beforeCommit(this::writeAll);
+    state.beforeCommit(this::stageAll);
   }
 
   /**
@@ -109,13 +110,16 @@ public final class SessionTable {
   }
 
   private CachedSession find(byte[] key) {
-    CachedSession found = open.get(key);
-    if (found != null && state.clockMillis() < retiredAt(found.session)) {
-      return found;
+    ByteBuffer id = ByteBuffer.wrap(key);
+    CachedSession found = open.get(id);
+    if (found != null) {
+      if (state.clockMillis() < retiredAt(found.session)) {
+        return found;
+      }
+      stage(key, found);
     }
-    write(key);
     found = read(key);
-    open.put(key, found);
+    open.put(id, found);
     return found;
   }
 
@@ -149,17 +153,16 @@ public final class SessionTable {
     found.changed = true;
   }
 
-  /** Stages a session that was changed; the next command reads it again. */
-  private void write(byte[] key) {
-    CachedSession found = open.remove(key);
+  private void stage(byte[] key, @Nullable CachedSession found) {
     if (found != null && found.changed) {
       state.replace(key, found.record, found.session.encode());
     }
   }
 
-  private void writeAll() {
+  private void stageAll() {
     while (!open.isEmpty()) {
-      write(open.firstKey());
+      Map.Entry<ByteBuffer, CachedSession> first = open.pollFirstEntry();
+      stage(first.getKey().array(), first.getValue());
     }
   }
 
@@ -169,7 +172,7 @@ public final class SessionTable {
    * time.
    */
   public void sweep(ExpiryIndex.Due due) {
-    write(due.recordKey());
+    stage(due.recordKey(), open.remove(ByteBuffer.wrap(due.recordKey())));
     byte[] record = state.get(due.recordKey());
     if (record == null) {
       throw new IllegalStateException("the expiry index names a session that is not there");

@@ -4,7 +4,9 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -18,7 +20,12 @@ import org.jspecify.annotations.Nullable;
 public final class WriteBatch implements KvEngine.KvWrites {
 
   private final KvEngine engine;
-  private final NavigableMap<byte[], byte[]> staged = new TreeMap<>(Arrays::compareUnsigned);
+
+  /**
+   * By {@linkplain RecordKeys area}. Scans need order only within one, and most areas are slots
+   * with a few staged records, so a lookup compares few keys.
+   */
+  private Map<Integer, NavigableMap<byte[], byte[]>> staged = new LinkedHashMap<>();
 
   /** Undo log: keys changed since the mark, and their previously staged values (null = none). */
   private final List<byte[]> changedKeys = new ArrayList<>();
@@ -31,7 +38,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   public byte @Nullable [] get(byte[] key) {
-    byte[] value = staged.get(key);
+    byte[] value = areaOf(key).get(key);
     if (value == null) {
       return engine.get(key);
     }
@@ -39,7 +46,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   public void put(byte[] key, byte[] value) {
-    byte[] before = staged.put(key, value);
+    byte[] before = areaOf(key).put(key, value);
     if (marked) {
       changedKeys.add(key);
       changedValues.add(before);
@@ -59,11 +66,12 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   void rollback() {
     for (int i = changedKeys.size() - 1; i >= 0; i--) {
+      byte[] key = changedKeys.get(i);
       byte[] before = changedValues.get(i);
       if (before == null) {
-        staged.remove(changedKeys.get(i));
+        areaOf(key).remove(key);
       } else {
-        staged.put(changedKeys.get(i), before);
+        areaOf(key).put(key, before);
       }
     }
     mark();
@@ -73,19 +81,19 @@ public final class WriteBatch implements KvEngine.KvWrites {
   void scanArea(byte[] from, KvEngine.Visitor visitor) {
     int area = RecordKeys.area(from);
     MergingIterator.scan(
-        staged.tailMap(from, true).entrySet().iterator(),
+        areaOf(from).tailMap(from, true).entrySet().iterator(),
         lower -> engine.scan(from, lower),
         (key, value) -> RecordKeys.area(key) == area && visitor.visit(key, value));
   }
 
   @Override
   public boolean isEmpty() {
-    return staged.isEmpty();
+    return staged.values().stream().allMatch(Map::isEmpty);
   }
 
   @Override
   public void replay(BiConsumer<byte[], byte[]> sink) {
-    staged.forEach(sink);
+    staged.values().forEach(area -> area.forEach(sink));
   }
 
   void commit() {
@@ -97,6 +105,11 @@ public final class WriteBatch implements KvEngine.KvWrites {
     marked = false;
     changedKeys.clear();
     changedValues.clear();
-    staged.clear();
+    staged = new LinkedHashMap<>(); // clear() would take as long as after the largest batch
+  }
+
+  private NavigableMap<byte[], byte[]> areaOf(byte[] key) {
+    return staged.computeIfAbsent(
+        RecordKeys.area(key), _ -> new TreeMap<>(Arrays::compareUnsigned));
   }
 }
