@@ -88,7 +88,12 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   @Override
   public boolean isEmpty() {
-    return staged.values().stream().allMatch(Map::isEmpty);
+    for (Map<byte[], byte[]> area : staged.values()) {
+      if (!area.isEmpty()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   @Override
