@@ -66,7 +66,7 @@ class FlotillaClientTest {
     config =
         new DataDirectory(Files.createDirectory(temp.resolve("data")))
             .prepare(new LocalLayout(FreePorts.base(), 2, 3), Overrides.none());
-    // The client is there first, and has patience.
+    // The client starts first, and waits.
     CompletableFuture<FlotillaClient> connecting =
         CompletableFuture.supplyAsync(() ->
             FlotillaClient.builder(node(1))

@@ -48,7 +48,7 @@ final class ContainerCluster implements AutoCloseable {
   static final String BALANCER = "balancer";
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final int STOP_SECONDS = 30;
   private static final int BALANCER_PORT = 8080;
 
@@ -278,7 +278,7 @@ final class ContainerCluster implements AutoCloseable {
 
   String awaitLeaderOtherThan(String former) {
     return Awaitility.await("a leader other than " + former)
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(200))
         .until(this::leader, leader -> leader.isPresent() && !leader.get().equals(former))
         .orElseThrow();
@@ -291,7 +291,7 @@ final class ContainerCluster implements AutoCloseable {
   /** Waits until all three are voters and have applied what any of them knows to be committed. */
   void awaitWhole() {
     Awaitility.await("three voters, none behind")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(300))
         .until(this::isWhole);
   }

@@ -17,7 +17,7 @@ import org.awaitility.Awaitility;
  */
 final class RecordingWriter implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(120);
 
   private final HttpClient http =
       HttpClient.newBuilder()
@@ -48,7 +48,7 @@ final class RecordingWriter implements AutoCloseable {
   /** Waits until every group has a leader that answers. */
   void awaitReady() {
     Awaitility.await("the balancer is ready")
-        .atMost(PATIENCE)
+        .atMost(PROGRESS_TIMEOUT)
         .pollInterval(Duration.ofMillis(200))
         .ignoreExceptions()
         .until(() -> send("GET", "/readyz", "").statusCode() == 200);
@@ -60,7 +60,7 @@ final class RecordingWriter implements AutoCloseable {
       String key = "key-" + acknowledged.size();
       String value = "value of " + key;
       Awaitility.await("an acknowledged write of " + key)
-          .atMost(PATIENCE)
+          .atMost(PROGRESS_TIMEOUT)
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(100))
           .ignoreExceptions()
@@ -79,7 +79,7 @@ final class RecordingWriter implements AutoCloseable {
     acknowledged.forEach((key, value) -> {
       HttpResponse<String> found =
           Awaitility.await("an answer about " + key)
-              .atMost(PATIENCE)
+              .atMost(PROGRESS_TIMEOUT)
               .pollDelay(Duration.ZERO)
               .pollInterval(Duration.ofMillis(100))
               .ignoreExceptions()

@@ -13,7 +13,7 @@ import org.openqa.selenium.interactions.Actions;
  */
 final class Accessibility {
   /** More presses of Tab than there are controls on the page. */
-  private static final int MOST_STOPS = 500;
+  private static final int MAX_STOPS = 500;
 
   /**
    * Colours as the browser blends them: of the text over the backgrounds behind it. Disabled
@@ -113,7 +113,7 @@ final class Accessibility {
   static List<String> notForKeyboards(ChromeDriver browser) {
     List<String> found = new ArrayList<>();
     browser.executeScript(NOTE_CONTROLS);
-    for (int i = 0; i < MOST_STOPS; i++) {
+    for (int i = 0; i < MAX_STOPS; i++) {
       new Actions(browser).sendKeys(Keys.TAB).perform();
       Object complaint = browser.executeScript(NOTE_FOCUS);
       if (complaint == null) {

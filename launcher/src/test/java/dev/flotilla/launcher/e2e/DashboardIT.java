@@ -42,7 +42,7 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 final class DashboardIT {
   private static final Path BROWSER = Path.of("/usr/bin/chromium");
   private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Path PICTURES = Path.of("target", "screenshots");
 
   @TempDir private static Path directory;
@@ -142,7 +142,7 @@ final class DashboardIT {
   }
 
   private static void await(java.util.function.BooleanSupplier condition) {
-    new WebDriverWait(browser, PATIENCE, Duration.ofMillis(50))
+    new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
         .ignoring(StaleElementReferenceException.class)
         .until(driver -> condition.getAsBoolean());
   }
@@ -273,7 +273,7 @@ final class DashboardIT {
   void everyControlHasANameAndTheKeyboardReachesIt() {
     // A notice that goes away while the names are read takes its button along: then read again.
     List<String> nameless =
-        new WebDriverWait(browser, PATIENCE)
+        new WebDriverWait(browser, TIMEOUT)
             .ignoring(StaleElementReferenceException.class)
             .until(page -> controlsWithoutName());
     assertThat(nameless).isEmpty();

@@ -27,7 +27,7 @@ import org.awaitility.Awaitility;
  */
 final class TestCluster implements AutoCloseable {
   /** Ten JVMs on a machine that does other things too. */
-  private static final Duration START_PATIENCE = Duration.ofSeconds(240);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(240);
 
   private final Path script;
   private final Path directory;
@@ -91,7 +91,7 @@ final class TestCluster implements AutoCloseable {
     output = Files.createTempFile("flotilla-up", ".out");
     launcher = process(command, output).start();
     Awaitility.await("ready: " + output)
-        .atMost(START_PATIENCE)
+        .atMost(START_TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
         .until(() -> {
           if (!launcher.isAlive()) {
@@ -271,7 +271,7 @@ final class TestCluster implements AutoCloseable {
                 directory.resolve("logs").resolve(name + ".by-hand.out"))
             .start());
     Awaitility.await(name + " back in cluster.json")
-        .atMost(START_PATIENCE)
+        .atMost(START_TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
         .until(() -> node(name).pid() != 0);
   }
@@ -304,7 +304,7 @@ final class TestCluster implements AutoCloseable {
 
   void awaitListed(String name) {
     Awaitility.await(name + " in cluster.json")
-        .atMost(START_PATIENCE)
+        .atMost(START_TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
         .until(() ->
             file().nodes().stream()
@@ -348,8 +348,8 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** Waits for the launcher to end by itself. */
-  int awaitEnd(Duration patience) throws InterruptedException {
-    if (!launcher.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+  int awaitEnd(Duration timeout) throws InterruptedException {
+    if (!launcher.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException("still running");
     }
     return launcher.exitValue();

@@ -31,7 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * notices.
  */
 final class BadInput implements FaultCase {
-  private static final int PATIENCE_MILLIS = 2_000;
+  private static final int TIMEOUT_MILLIS = 2_000;
   private static final int SLOW_SENDERS = 100;
 
   private final Map<String, Integer> refusals = new ConcurrentHashMap<>();
@@ -110,8 +110,8 @@ final class BadInput implements FaultCase {
     socket.connect(
         new InetSocketAddress(
             address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
-        PATIENCE_MILLIS);
-    socket.setSoTimeout(PATIENCE_MILLIS);
+        TIMEOUT_MILLIS);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
     return socket;
   }
 
@@ -136,7 +136,7 @@ final class BadInput implements FaultCase {
       throws IOException {
     try (PlainHttp http = new PlainHttp(balancer)) {
       PlainHttp.Answer answer =
-          http.send("PUT", "/v1/kv/bad", headers, new byte[bytes], PATIENCE_MILLIS);
+          http.send("PUT", "/v1/kv/bad", headers, new byte[bytes], TIMEOUT_MILLIS);
       return answer.status() < 300 ? null : Integer.toString(answer.status());
     }
   }
@@ -159,7 +159,7 @@ final class BadInput implements FaultCase {
       ClientCalls.blockingUnaryCall(
           channel,
           descriptor,
-          CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS),
+          CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS),
           nonsense);
       return null;
     } catch (StatusRuntimeException e) {

@@ -15,7 +15,7 @@ import org.awaitility.Awaitility;
 /** A follower's file is damaged while the process is down; then it is started. */
 final class DamagedFile implements FaultCase {
   private static final int STORAGE_EXIT = 70;
-  private static final Duration PATIENCE = Duration.ofSeconds(180);
+  private static final Duration TIMEOUT = Duration.ofSeconds(180);
 
   private final Damage damage;
   private int victim;
@@ -61,7 +61,7 @@ final class DamagedFile implements FaultCase {
     node.start();
     assumeTrue(!spoiled.isEmpty(), "n" + victim + " has no such file");
     Awaitility.await("n" + victim + " serves or refuses")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .until(() -> !node.isAlive() || takesPart(cluster));
     refused = !node.isAlive();
@@ -77,7 +77,7 @@ final class DamagedFile implements FaultCase {
     node.kill();
     long compactions = compactions(cluster);
     Awaitility.await("three compactions")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .until(() -> compactions(cluster) >= compactions + 3);
     node.start();

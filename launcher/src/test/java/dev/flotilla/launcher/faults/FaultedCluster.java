@@ -26,7 +26,7 @@ final class FaultedCluster implements AutoCloseable {
   static final int NODES_PER_GROUP = 3;
 
   /** Ten JVMs on a machine that does other things too. */
-  private static final Duration START_PATIENCE = Duration.ofSeconds(240);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(240);
 
   private final Path directory;
   private final int groups;
@@ -205,7 +205,7 @@ final class FaultedCluster implements AutoCloseable {
     List<Integer> others = victims().stream().filter(id -> id != from).toList();
     ClusterView.Member leader =
         Awaitility.await("another leader of g1 than n" + from + " of term " + oldTerm)
-            .atMost(Takeover.PATIENCE)
+            .atMost(Takeover.TIMEOUT)
             .pollDelay(Duration.ZERO)
             .pollInterval(Duration.ofMillis(10))
             .until(
@@ -260,12 +260,12 @@ final class FaultedCluster implements AutoCloseable {
 
   /** Waits until everything runs, follows and has applied all there is. */
   void awaitHealthy() {
-    awaitHealthy(START_PATIENCE);
+    awaitHealthy(START_TIMEOUT);
   }
 
-  void awaitHealthy(Duration patience) {
+  void awaitHealthy(Duration timeout) {
     Awaitility.await("healthy cluster in " + directory)
-        .atMost(patience)
+        .atMost(timeout)
         .pollInterval(Duration.ofMillis(100))
         .until(this::isHealthy);
   }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The machine's own commands, and what of them there is. */
 final class HostTools {
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
 
   private static final List<Path> FAKETIME =
       List.of(
@@ -54,9 +54,9 @@ final class HostTools {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
-        if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
           process.destroyForcibly();
-          return new Ran(-1, "still running after " + PATIENCE_SECONDS + " s");
+          return new Ran(-1, "still running after " + TIMEOUT_SECONDS + " s");
         }
         return new Ran(
             process.exitValue(), new String(Files.readAllBytes(output), StandardCharsets.UTF_8));

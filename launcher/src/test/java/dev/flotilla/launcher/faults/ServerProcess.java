@@ -107,10 +107,10 @@ final class ServerProcess {
    *
    * @return its exit code
    */
-  int awaitEnd(Duration patience) {
+  int awaitEnd(Duration timeout) {
     try {
-      if (!process().waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new IllegalStateException(name + " still runs after " + patience);
+      if (!process().waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw new IllegalStateException(name + " still runs after " + timeout);
       }
       return process().exitValue();
     } catch (InterruptedException e) {

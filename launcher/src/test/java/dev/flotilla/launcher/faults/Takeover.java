@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 record Takeover(int from, long oldTerm, int to, long newTerm, long nanos) {
 
   /** The specification's second, and what a machine may need that does other things too. */
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Override
   public String toString() {

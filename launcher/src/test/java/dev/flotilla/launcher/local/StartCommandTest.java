@@ -49,10 +49,10 @@ class StartCommandTest {
     List<String> all = new ArrayList<>(List.of("--data-dir", directory.toString()));
     all.addAll(List.of("--base-port", Integer.toString(FreePorts.base())));
     all.addAll(List.of(arguments));
-    Poller patience = new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
+    Poller poller = new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
     return run.run(
         new StartCommand(
-            run.terminal, new StartCommand.Dependencies("/x/flotilla", starter, locks, patience)),
+            run.terminal, new StartCommand.Dependencies("/x/flotilla", starter, locks, poller)),
         all.toArray(String[]::new));
   }
 

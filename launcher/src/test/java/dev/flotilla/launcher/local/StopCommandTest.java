@@ -23,10 +23,10 @@ class StopCommandTest {
 
   private final CommandRun run = new CommandRun();
 
-  private int stop(RunningLauncher.Locks locks, Poller patience, String... arguments) {
+  private int stop(RunningLauncher.Locks locks, Poller poller, String... arguments) {
     List<String> all = new ArrayList<>(List.of("--data-dir", directory.toString()));
     all.addAll(List.of(arguments));
-    return run.run(new StopCommand(run.terminal, locks, patience), all.toArray(String[]::new));
+    return run.run(new StopCommand(run.terminal, locks, poller), all.toArray(String[]::new));
   }
 
   @Test
@@ -62,11 +62,11 @@ class StopCommandTest {
   }
 
   @Test
-  void itIsKilledWhenAskedForAndPatienceEnded() throws IOException, InterruptedException {
+  void withKillItIsKilledAfterTheTimeout() throws IOException, InterruptedException {
     try (FakeLauncher launcher = new FakeLauncher(true)) {
       launcher.write(directory, "127.0.0.1:1");
       // The first ten seconds pass at once; then the process is waited for.
-      Poller patience =
+      Poller poller =
           new Poller(
               launcher.nanos::get,
               millis -> {
@@ -74,7 +74,7 @@ class StopCommandTest {
                   assertThat(launcher.process.waitFor(60, TimeUnit.SECONDS)).isTrue();
                 }
               });
-      assertThat(stop(launcher.locks(), patience, "--kill")).isEqualTo(ExitCode.DONE);
+      assertThat(stop(launcher.locks(), poller, "--kill")).isEqualTo(ExitCode.DONE);
       assertThat(run.out()).startsWith("Killed (pid ");
       assertThat(launcher.process.waitFor()).isEqualTo(SIGKILL);
     }

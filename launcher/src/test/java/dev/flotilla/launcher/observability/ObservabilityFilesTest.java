@@ -47,7 +47,7 @@ class ObservabilityFilesTest {
     for (Rule alert : RuleFiles.alerts()) {
       assertThat(alert.labels()).as(alert.name()).containsOnlyKeys("severity");
       assertThat(alert.labels().get("severity")).as(alert.name()).isIn("warning", "critical");
-      assertThat(alert.patience()).as(alert.name()).matches("[1-9]\\d*[smh]");
+      assertThat(alert.pendingPeriod()).as(alert.name()).matches("[1-9]\\d*[smh]");
       assertThat(alert.annotations())
           .as(alert.name())
           .containsOnlyKeys("summary", "description", "runbook_url");

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Prometheus' own judge of rules; Debian's package {@code prometheus} has it. */
 record Promtool(Path program) {
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
 
   /** What it printed, and how it ended. */
   record Ran(int exitCode, String output) {}
@@ -54,7 +54,7 @@ record Promtool(Path program) {
               .redirectOutput(printed.toFile())
               .redirectInput(input == null ? new File("/dev/null") : input.toFile());
       Process process = builder.start();
-      if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
         throw new IllegalStateException(
             String.join(" ", command) + " does not end: " + Files.readString(printed));

@@ -24,14 +24,14 @@ final class RuleFiles {
    * A rule.
    *
    * @param group the rule group it stands in
-   * @param patience how long the expression must hold, as in 5m; empty for none
+   * @param pendingPeriod how long the expression must hold, as in 5m; empty for none
    */
   record Rule(
       String group,
       boolean alert,
       String name,
       String expression,
-      String patience,
+      String pendingPeriod,
       Map<String, String> labels,
       Map<String, String> annotations) {}
 

@@ -78,7 +78,7 @@ public abstract class TransportContract {
   }
 
   @Test
-  final void theLaneForSnapshotsCarriesBothWays() {
+  final void theStreamForSnapshotsCarriesBothWays() {
     sendBulkUntilTaken(1, 2, chunk(1, 2, 1_000));
     sendBulkUntilTaken(2, 1, chunk(2, 1, 1_000));
 
