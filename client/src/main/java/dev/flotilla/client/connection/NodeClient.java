@@ -13,11 +13,11 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import io.grpc.Status;
 import io.netty.channel.EventLoop;
-import io.netty.util.collection.LongObjectHashMap;
-import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -116,7 +116,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   // Used by the event loop only.
   private final ArrayDeque<PendingRequest> unsent = new ArrayDeque<>();
-  private final LongObjectMap<PendingRequest> sent = new LongObjectHashMap<>();
+  // Not Netty's LongObjectHashMap: with consecutive ids, each removal scans all entries.
+  private final Map<Long, PendingRequest> sent = new HashMap<>();
   private final DeadlineWheel<PendingRequest> deadlines;
   private final Backoff backoff;
   private final ExchangeStream.Listener streamListener = new StreamListener();
