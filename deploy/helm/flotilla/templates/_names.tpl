@@ -118,10 +118,10 @@ secret
 {{- $stored = lookup "v1" "ConfigMap" .Release.Namespace (include "flotilla.fullname" .) | default (dict) -}}
 {{- end }}
 {{- $annotations := dig "metadata" "annotations" (dict) $stored | default (dict) -}}
-{{- $born := get $annotations "flotilla.dev/shape" -}}
+{{- $installed := get $annotations "flotilla.dev/shape" -}}
 {{- $wanted := include "flotilla.shape" . -}}
-{{- if and $born (ne $born $wanted) -}}
-{{- fail (printf "clusterId and the groups' names, ids, kinds, founders and weights cannot change once the cluster has started. They are «%s», and would become «%s»." $born $wanted) -}}
+{{- if and $installed (ne $installed $wanted) -}}
+{{- fail (printf "clusterId and the groups' names, ids, kinds, founders and weights cannot change once the cluster has started. They are «%s», and would become «%s»." $installed $wanted) -}}
 {{- end -}}
 {{- end -}}
 

@@ -125,8 +125,8 @@ final class ClientArchitectureTest {
   }
 
   /**
-   * The simulator runs routing as it is, so nothing in it may have a clock, a thread or a dice of
-   * its own.
+   * The simulator runs routing as it is, so nothing in it may have a clock, a thread or randomness
+   * of its own.
    */
   @Test
   void routingIsDeterministic() {

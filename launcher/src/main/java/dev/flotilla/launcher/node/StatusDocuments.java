@@ -49,7 +49,7 @@ public final class StatusDocuments {
         Json.object(
             "group", replica.getGroupName(),
             "state", name(replica.getRole(), "ROLE_"),
-            "standing", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
+            "membership", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "term", replica.getTerm(),
             "leader", nodeName(replica.getLeader()),
             "timeSinceLastHeartbeat",

@@ -302,7 +302,7 @@ final class ContainerCluster implements AutoCloseable {
     for (String node : NODES) {
       JsonNode replica = replica(node).orElse(null);
       if (replica == null
-          || !replica.path("standing").asString("").equals("MEMBER")
+          || !replica.path("membership").asString("").equals("MEMBER")
           || !replica.path("leader").isString()
           || replica.path("voters").size() != NODES.size()) {
         return false;

@@ -115,7 +115,7 @@ final class DiskFaults {
     private static final int CHUNK = 1 << 20;
 
     private int victim;
-    private @Nullable Path ballast;
+    private @Nullable Path filler;
     private long left;
 
     @Override
@@ -138,7 +138,7 @@ final class DiskFaults {
     @Override
     public void inject(FaultedCluster cluster) {
       Path folder = cluster.folder(victim);
-      ballast = folder.resolve("ballast");
+      filler = folder.resolve("filler");
       fill();
       left = folder.toFile().getUsableSpace();
     }
@@ -146,7 +146,7 @@ final class DiskFaults {
     /** Leaves nothing at all. */
     private void fill() {
       byte[] chunk = new byte[CHUNK];
-      try (var out = Files.newOutputStream(ballast)) {
+      try (var out = Files.newOutputStream(filler)) {
         while (true) {
           out.write(chunk);
         }
@@ -167,8 +167,8 @@ final class DiskFaults {
     @Override
     public void heal(FaultedCluster cluster) {
       try {
-        if (ballast != null) {
-          Files.deleteIfExists(ballast);
+        if (filler != null) {
+          Files.deleteIfExists(filler);
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);

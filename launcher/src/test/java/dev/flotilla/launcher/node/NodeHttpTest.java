@@ -106,7 +106,7 @@ class NodeHttpTest {
     JsonNode expected =
         JSON.readTree(
             """
-            {"group": "g1", "state": "LEADER", "standing": "MEMBER", "term": 7, "leader": "n1",
+            {"group": "g1", "state": "LEADER", "membership": "MEMBER", "term": 7, "leader": "n1",
              "commitIndex": 100, "appliedIndex": 99, "lastLogIndex": 101,
              "voters": ["n1", "n2"], "learners": ["n12"], "changing": false,
              "stateHash": "ffffffffffffffff", "snapshotsInstalled": 4, "compactions": 5}
