@@ -25,7 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -40,12 +40,13 @@ import org.slf4j.LoggerFactory;
  * is:
  *
  * <ul>
- *   <li>too many bytes outstanding: NOT_APPLIED, OVERLOADED, at once;
  *   <li>no connection, or waiting for back-off after a failure: NOT_APPLIED, UNAVAILABLE;
  *   <li>stream broken after the request was sent: UNAVAILABLE; UNKNOWN for a command, NOT_APPLIED
  *       for a query, which has no effect;
  *   <li>deadline passed: TIMEOUT; UNKNOWN for a command that was sent, otherwise NOT_APPLIED.
  * </ul>
+ *
+ * <p>The router limits the requests in flight, so this class does not.
  *
  * <p>It connects when there is a request to send. One event loop owns all state; submitting threads
  * only enqueue and wake it once per batch. Callbacks run on that loop, or on the submitting thread
@@ -55,7 +56,6 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeClient.class);
 
   /**
-   * @param maxOutstandingBytes limit of the requests without an answer; more are refused at once
    * @param maxRequestBytes a larger body is refused with TOO_LARGE
    * @param maxBackoffMillis longest pause between two attempts to connect
    * @param maxUnanswered requests sent and not answered; more wait here
@@ -63,14 +63,13 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
    */
   public record Options(
       String clusterId,
-      long maxOutstandingBytes,
       int maxRequestBytes,
       int maxBackoffMillis,
       int maxUnanswered,
       int idleMillis) {
 
     public Options {
-      if (maxOutstandingBytes < 1 || maxBackoffMillis < 1 || maxUnanswered < 1 || idleMillis < 0) {
+      if (maxBackoffMillis < 1 || maxUnanswered < 1 || idleMillis < 0) {
         throw new IllegalArgumentException("limits must be positive");
       }
       if (maxRequestBytes < 1 || maxRequestBytes > Network.MAX_SERVER_INBOUND_BYTES / 2) {
@@ -79,18 +78,13 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     }
 
     public static Options of(String clusterId) {
-      return new Options(clusterId, 64L << 20, 4 << 20, 200, Integer.MAX_VALUE, 0);
+      return new Options(clusterId, 4 << 20, 200, Integer.MAX_VALUE, 0);
     }
 
     /** Options for large responses. Few are in flight at a time, to limit the node's memory use. */
     Options forLargeAnswers() {
       return new Options(
-          clusterId,
-          maxOutstandingBytes,
-          maxRequestBytes,
-          maxBackoffMillis,
-          MAX_LARGE_ANSWERS,
-          LARGE_IDLE_MILLIS);
+          clusterId, maxRequestBytes, maxBackoffMillis, MAX_LARGE_ANSWERS, LARGE_IDLE_MILLIS);
     }
   }
 
@@ -110,7 +104,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   // Shared with submitting threads.
   private final ConcurrentLinkedQueue<PendingRequest> submitted = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean woken = new AtomicBoolean();
-  private final AtomicLong outstandingBytes = new AtomicLong();
+  private final AtomicInteger outstanding = new AtomicInteger();
   private volatile boolean closed;
   private volatile boolean connected;
 
@@ -161,7 +155,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   }
 
   boolean isIdle() {
-    return outstandingBytes.get() == 0;
+    return outstanding.get() == 0;
   }
 
   @Override
@@ -208,23 +202,9 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return;
     }
     long deadline = System.nanoTime() + Math.max(1, timeoutMillis) * 1_000_000L;
-    PendingRequest request =
-        new PendingRequest(group, body, consistency, minIndex, deadline, onReply);
-    if (!admit(request)) {
-      String message = "too many requests to " + address + " wait for an answer";
-      onReply.accept(notApplied(ErrorCode.ERROR_CODE_OVERLOADED, message));
-      return;
-    }
-    submitted.add(request);
+    outstanding.incrementAndGet();
+    submitted.add(new PendingRequest(group, body, consistency, minIndex, deadline, onReply));
     wake();
-  }
-
-  private boolean admit(PendingRequest request) {
-    if (outstandingBytes.addAndGet(request.costBytes()) > options.maxOutstandingBytes) {
-      outstandingBytes.addAndGet(-request.costBytes());
-      return false;
-    }
-    return true;
   }
 
   private void wake() {
@@ -323,7 +303,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   private void finish(PendingRequest request, Reply reply) {
     deadlines.remove(request);
-    outstandingBytes.addAndGet(-request.costBytes());
+    outstanding.decrementAndGet();
     try {
       request.complete(reply);
     } catch (RuntimeException e) {
@@ -346,6 +326,10 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     ticking = false;
     postponedTick = null;
     deadlines.advance(System.nanoTime(), this::expire);
+    // A node that does not read must not make this client keep the requests that timed out.
+    while (!unsent.isEmpty() && unsent.getFirst().isCompleted()) {
+      unsent.removeFirst();
+    }
     if (!ticking && lastId == lastIdAtTick && unsent.isEmpty() && deadlines.size() > 0) {
       long nanos = Math.min(deadlines.nanosToNext(System.nanoTime()), MAX_TICK_NANOS);
       postponedTick = loop.schedule(this::tick, nanos, TimeUnit.NANOSECONDS);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A request of a {@link NodeClient}. After submission only the client's event loop uses it. */
 final class PendingRequest extends DeadlineWheel.Item {
-  /** Added to the size of each body for the limit of outstanding bytes. */
+  /** Added to the size of each body for the size of a batch. */
   static final int OVERHEAD_BYTES = 64;
 
   private final int group;

@@ -21,6 +21,9 @@ interface GroupRequest<A extends GroupAnswer> {
   /** Whether the answer may have more than {@link KvRequest.Get#INLINE_BYTES}. */
   boolean largeAnswer();
 
+  /** Size of the keys and values, for the limit on requests in flight. */
+  int bytes();
+
   KvRequest.Consistency consistency();
 
   /** The log index that a replica must have applied before it answers a stale query. */

@@ -2,11 +2,15 @@ package dev.flotilla.client.routing;
 
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Router state of one group. */
 final class GroupRoute {
   /** Large reads retry for seconds, because a node's lack of memory for them is temporary. */
   private static final int LARGE_ATTEMPTS = 200;
+
+  /** Limit of the requests in flight. They are kept for retries, so this bounds their memory. */
+  static final long MAX_IN_FLIGHT_BYTES = 128L << 20;
 
   private static final int SESSION_WINDOW = 1 << 18;
 
@@ -20,6 +24,7 @@ final class GroupRoute {
   final RetryPolicy largeRetries;
   final LeaderFinder finder;
   private final AtomicInteger inFlight = new AtomicInteger();
+  private final AtomicLong inFlightBytes = new AtomicLong();
   private final AtomicInteger staleTurn = new AtomicInteger();
   private final int maxInFlight;
 
@@ -49,17 +54,19 @@ final class GroupRoute {
     return all.get(Math.floorMod(staleTurn.getAndIncrement(), all.size())).node();
   }
 
-  /** Counts a request; false = too many in flight. */
-  boolean enter() {
-    if (inFlight.incrementAndGet() > maxInFlight) {
-      inFlight.decrementAndGet();
+  /** Counts a request; false = too many in flight, by number or bytes. */
+  boolean enter(int bytes) {
+    int requests = inFlight.incrementAndGet();
+    if (inFlightBytes.addAndGet(bytes) > MAX_IN_FLIGHT_BYTES || requests > maxInFlight) {
+      leave(bytes);
       return false;
     }
     return true;
   }
 
-  void leave() {
+  void leave(int bytes) {
     inFlight.decrementAndGet();
+    inFlightBytes.addAndGet(-bytes);
   }
 
   int inFlight() {

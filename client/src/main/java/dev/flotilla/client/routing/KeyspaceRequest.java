@@ -27,6 +27,14 @@ record KeyspaceRequest(MvccRequest request) implements GroupRequest<MvccAnswer> 
   }
 
   @Override
+  public int bytes() {
+    return switch (request) {
+      case MvccRequest.Execute execute -> execute.command().getSerializedSize();
+      case MvccRequest.Read read -> read.query().getSerializedSize();
+    };
+  }
+
+  @Override
   public Consistency consistency() {
     return request instanceof MvccRequest.Read read ? read.consistency() : Consistency.LINEARIZABLE;
   }

@@ -482,7 +482,7 @@ final class RouteCall<A extends GroupAnswer> {
       if (ownSeq > 0) {
         group.session.end(ownSeq);
       }
-      group.leave();
+      group.leave(request.bytes());
       answer.complete(result);
     }
   }

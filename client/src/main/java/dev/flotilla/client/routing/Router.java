@@ -116,7 +116,7 @@ public final class Router implements KvService, MvccService {
     if (route == null) {
       return refused(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
     }
-    if (!route.enter()) {
+    if (!route.enter(request.bytes())) {
       return refused(
           request,
           route.id,
@@ -124,7 +124,7 @@ public final class Router implements KvService, MvccService {
           "too many requests to the group are in flight");
     }
     if (!route.breaker.permits()) {
-      route.leave();
+      route.leave(request.bytes());
       return refused(
           request,
           route.id,
@@ -137,7 +137,7 @@ public final class Router implements KvService, MvccService {
       identity = route.session.begin();
       if (identity == null) {
         route.breaker.inconclusive();
-        route.leave();
+        route.leave(request.bytes());
         return refused(
             request,
             route.id,

@@ -42,6 +42,12 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   @Override
+  public int bytes() {
+    // The number of the other requests limits them well enough: they hold only keys.
+    return request instanceof KvRequest.Put put ? put.key().length + put.value().length : 0;
+  }
+
+  @Override
   public Consistency consistency() {
     return request instanceof KvRequest.Get get ? get.consistency() : Consistency.LINEARIZABLE;
   }

@@ -315,17 +315,11 @@ final class NodeClientTest {
   }
 
   @Test
-  void tooManyOutstandingBytesAreRefusedAtOnce() throws Exception {
+  void anOversizedRequestIsRefusedAtOnce() throws Exception {
     ScriptedNode node = node(exchange -> {});
-    NodeClient client = client(node.address(), new NodeClient.Options("c1", 1_000, 900, 100, 9, 0));
+    NodeClient client = client(node.address(), new NodeClient.Options("c1", 900, 100, 9, 0));
     client.command(1, ByteString.copyFrom(new byte[800]), LONG_MILLIS);
 
-    CompletableFuture<Reply> second =
-        client.command(1, ByteString.copyFrom(new byte[800]), LONG_MILLIS);
-
-    assertThat(second).isDone();
-    assertThat(get(second).getError()).isEqualTo(ErrorCode.ERROR_CODE_OVERLOADED);
-    assertThat(get(second).getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
     assertThat(client.isIdle()).isFalse();
     assertThat(get(client.command(1, ByteString.copyFrom(new byte[901]), LONG_MILLIS)).getError())
         .isEqualTo(ErrorCode.ERROR_CODE_TOO_LARGE);
@@ -335,8 +329,7 @@ final class NodeClientTest {
   void requestsBeyondTheLimitOfUnansweredOnesWaitForAnAnswer() throws Exception {
     List<ScriptedNode.Exchange> held = Collections.synchronizedList(new ArrayList<>());
     ScriptedNode node = node(held::add);
-    NodeClient client =
-        client(node.address(), new NodeClient.Options("c1", 1 << 20, 900, 100, 2, 0));
+    NodeClient client = client(node.address(), new NodeClient.Options("c1", 900, 100, 2, 0));
     List<CompletableFuture<Reply>> replies = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       replies.add(client.query(1, bytes("q" + i), LINEARIZABLE, LONG_MILLIS));
@@ -358,8 +351,7 @@ final class NodeClientTest {
   @Test
   void anIdleConnectionClosesAndOpensAgain() throws Exception {
     ScriptedNode node = node(ScriptedNode.Exchange::answerAll);
-    NodeClient client =
-        client(node.address(), new NodeClient.Options("c1", 1 << 20, 900, 100, 2, 1));
+    NodeClient client = client(node.address(), new NodeClient.Options("c1", 900, 100, 2, 1));
     for (int i = 0; i < 2; i++) {
       assertThat(get(client.query(1, bytes("q"), LINEARIZABLE, LONG_MILLIS)).getOutcome())
           .isEqualTo(Outcome.OUTCOME_APPLIED);
@@ -376,8 +368,7 @@ final class NodeClientTest {
     // Blocks the server's event loop, as a stopped process would.
     Network serverNetwork = new Network(1);
     ScriptedNode node = new ScriptedNode(serverNetwork, 0, ScriptedNode.Exchange::answerAll);
-    NodeClient client =
-        connected(node, new NodeClient.Options("c1", 256L << 20, 2 << 20, 100, 100, 0));
+    NodeClient client = connected(node, new NodeClient.Options("c1", 2 << 20, 100, 100, 0));
     node.onBatch(exchange -> {
       try {
         release.await();

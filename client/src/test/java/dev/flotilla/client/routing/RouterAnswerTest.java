@@ -445,6 +445,25 @@ final class RouterAnswerTest extends RouterScene {
     assertThat(router.inFlight()).isZero();
   }
 
+  @Test
+  void aGroupTakesOnlySoManyBytesAtOnce() {
+    nodes.noLeader(GROUP);
+    int requestBytes = 4 << 20;
+    KvRequest large =
+        new KvRequest.Put(new byte[1], new byte[requestBytes - 1], KvRequest.Precondition.NONE, 0);
+    for (long held = 0; held < GroupRoute.MAX_IN_FLIGHT_BYTES; held += requestBytes) {
+      assertThat(router.execute(large, CallOptions.DEFAULT)).isNotDone();
+    }
+
+    KvAnswer.Failed refused = failed(put("one more"));
+    assertThat(refused.code()).isEqualTo(FailureCode.OVERLOADED);
+    assertThat(refused.outcome()).isEqualTo(OutcomeCode.NOT_APPLIED);
+    time.pass(Duration.ofMillis(5_001));
+    // The bytes are free again, so the request gets as far as the open circuit breaker.
+    assertThat(failed(router.execute(large, CallOptions.DEFAULT)).code())
+        .isEqualTo(FailureCode.NO_LEADER);
+  }
+
   /** Else the request would count as under way for good, and its caller wait for good. */
   @Test
   void aFaultInWhoCountsAnswersKeepsNobodyFromHisAnswer() {
