@@ -32,8 +32,8 @@ public record NodeOptions(
   }
 
   /**
-   * @param maxQueuedBytes client requests waiting for the loop; beyond it they are refused as
-   *     OVERLOADED
+   * @param maxQueuedBytes one group's unanswered requests; beyond it they are refused as
+   *     OVERLOADED. All groups together may hold twice as much
    * @param maxQueuedRequests the same, as a count
    * @param maxPeerBytes messages from peers waiting for the loop; beyond it they are dropped
    * @param maxEntryBytes commands of one pass share an entry up to this size

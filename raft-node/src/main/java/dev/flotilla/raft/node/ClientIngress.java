@@ -1,6 +1,5 @@
 package dev.flotilla.raft.node;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -11,6 +10,7 @@ import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.request.ClientCall;
+import dev.flotilla.raft.request.InflightLimit;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,8 @@ import java.util.Map;
 
 /**
  * Accepts client requests on the transport's threads. Without involving the loop, it refuses
- * requests that are malformed, too large, for a group not hosted here, or beyond the queue's limit.
+ * requests that are malformed, too large, for a group not hosted here, or beyond the {@link
+ * InflightLimit}.
  */
 final class ClientIngress {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -26,23 +27,26 @@ final class ClientIngress {
   /** Caps client timeouts, because a request occupies memory until it times out. */
   static final long MAX_TIMEOUT_MILLIS = 600_000;
 
+  /** What a hosted group accepts. */
+  record Group(int maxCommandBytes, InflightLimit.Share inflight) {}
+
   private final NodeOptions.Limits limits;
-  private final Map<Integer, Integer> maxCommandBytes;
+  private final Map<Integer, Group> groups;
   private final Clock clock;
   private final EventQueue queue;
   private final NodeMetrics metrics;
 
   /**
-   * @param maxCommandBytes by group; the node hosts no others
+   * @param groups by id; the node hosts no others
    */
   ClientIngress(
       NodeOptions.Limits limits,
-      Map<Integer, Integer> maxCommandBytes,
+      Map<Integer, Group> groups,
       Clock clock,
       EventQueue queue,
       NodeMetrics metrics) {
     this.limits = limits;
-    this.maxCommandBytes = maxCommandBytes;
+    this.groups = groups;
     this.clock = clock;
     this.queue = queue;
     this.metrics = metrics;
@@ -51,63 +55,37 @@ final class ClientIngress {
   void submit(ClientChannel channel, RequestBatch batch) {
     long nowNanos = clock.nanoTime();
     List<ClientCall> calls = new ArrayList<>(batch.getRequestsCount());
-    boolean answered = false;
     for (Request request : batch.getRequestsList()) {
-      ErrorCode error = check(request);
-      if (error == ErrorCode.ERROR_CODE_NONE) {
-        calls.add(call(channel, request, nowNanos));
+      ClientCall call = call(channel, request, nowNanos);
+      Group group = groups.get(request.getGroup());
+      if (request.getBodyCase() == Request.BodyCase.BODY_NOT_SET) {
+        refuse(
+            call,
+            ErrorCode.ERROR_CODE_MALFORMED,
+            "the request holds neither a command nor a query");
+      } else if (group == null) {
+        refuse(call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, "this node does not host the group");
+      } else if (call.bytes() > group.maxCommandBytes()) {
+        refuse(
+            call,
+            ErrorCode.ERROR_CODE_TOO_LARGE,
+            "a command or query may have " + group.maxCommandBytes() + " bytes");
+      } else if (!call.enter(group.inflight())) {
+        metrics.requestsOverloaded.incrementAndGet();
+        refuse(call, ErrorCode.ERROR_CODE_OVERLOADED, "too many requests wait for this node");
       } else {
-        refuse(channel, request, error);
-        answered = true;
+        calls.add(call);
       }
     }
     metrics.requestsReceived.addAndGet(batch.getRequestsCount());
-    if (!calls.isEmpty()) {
-      answered |= offer(calls);
+    if (!calls.isEmpty() && !queue.offerCalls(calls)) {
+      calls.forEach(
+          call -> refuse(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node has stopped"));
+      calls.clear();
     }
-    if (answered) {
+    if (calls.size() < batch.getRequestsCount()) {
       channel.flush();
     }
-  }
-
-  /** Returns whether any request was refused. */
-  private boolean offer(List<ClientCall> calls) {
-    int taken = queue.offerCalls(calls);
-    if (taken == calls.size()) {
-      return false;
-    }
-    boolean closed = taken < 0;
-    for (int i = Math.max(0, taken); i < calls.size(); i++) {
-      calls
-          .get(i)
-          .answer(
-              ReplyOutbox.refusal(
-                  Outcome.OUTCOME_NOT_APPLIED,
-                  closed ? ErrorCode.ERROR_CODE_SHUTTING_DOWN : ErrorCode.ERROR_CODE_OVERLOADED,
-                  closed ? "this node has stopped" : "too many requests wait for this node"));
-    }
-    if (!closed) {
-      metrics.requestsOverloaded.addAndGet(calls.size() - taken);
-    }
-    return true;
-  }
-
-  private ErrorCode check(Request request) {
-    ByteString body =
-        switch (request.getBodyCase()) {
-          case COMMAND -> request.getCommand();
-          case QUERY -> request.getQuery();
-          // The transport answers these itself.
-          case BODY_NOT_SET -> null;
-        };
-    if (body == null) {
-      return ErrorCode.ERROR_CODE_MALFORMED;
-    }
-    Integer maxBytes = maxCommandBytes.get(request.getGroup());
-    if (maxBytes == null) {
-      return ErrorCode.ERROR_CODE_UNKNOWN_GROUP;
-    }
-    return body.size() > maxBytes ? ErrorCode.ERROR_CODE_TOO_LARGE : ErrorCode.ERROR_CODE_NONE;
   }
 
   private ClientCall call(ClientChannel channel, Request request, long nowNanos) {
@@ -136,17 +114,7 @@ final class ClientIngress {
     };
   }
 
-  private void refuse(ClientChannel channel, Request request, ErrorCode error) {
-    String message =
-        switch (error) {
-          case ERROR_CODE_TOO_LARGE ->
-              "a command or query may have " + maxCommandBytes.get(request.getGroup()) + " bytes";
-          case ERROR_CODE_UNKNOWN_GROUP -> "this node does not host the group";
-          default -> "the request holds neither a command nor a query";
-        };
-    channel.reply(
-        ReplyOutbox.refusal(Outcome.OUTCOME_NOT_APPLIED, error, message)
-            .setId(request.getId())
-            .build());
+  private static void refuse(ClientCall call, ErrorCode error, String message) {
+    call.answer(ReplyOutbox.refusal(Outcome.OUTCOME_NOT_APPLIED, error, message));
   }
 }

@@ -13,8 +13,9 @@ import java.util.List;
  * Each pass takes all of the first and a bounded part of the others, so that no flood delays a
  * heartbeat by more than one pass (H26).
  *
- * <p>Client requests beyond the limit are answered OVERLOADED; messages from peers are dropped, as
- * if lost. The node's own events need no limit: each completes work that the loop started.
+ * <p>Messages from peers beyond the limit are dropped, as if lost. Client requests are limited
+ * before they get here, by {@link ClientIngress}. The node's own events need no limit: each
+ * completes work that the loop started.
  */
 public final class EventQueue implements ApplyEvent.Listener {
   static final long PASS_PEER_BYTES = 8L << 20;
@@ -49,22 +50,17 @@ public final class EventQueue implements ApplyEvent.Listener {
     }
   }
 
-  private final int maxRequests;
-  private final long maxRequestBytes;
   private final long maxPeerBytes;
   private final ArrayDeque<ApplyEvent> applies = new ArrayDeque<>();
   private final ArrayDeque<LoopEvent> events = new ArrayDeque<>();
   private final ArrayDeque<PeerBatch> peers = new ArrayDeque<>();
   private final ArrayDeque<ClientCall> calls = new ArrayDeque<>();
-  private long callBytes;
   private long peerBytes;
   private int adminRequests;
   private boolean closed;
   private volatile Runnable wakeUp = () -> {};
 
-  public EventQueue(int maxRequests, long maxRequestBytes, long maxPeerBytes) {
-    this.maxRequests = maxRequests;
-    this.maxRequestBytes = maxRequestBytes;
+  public EventQueue(long maxPeerBytes) {
     this.maxPeerBytes = maxPeerBytes;
   }
 
@@ -72,26 +68,16 @@ public final class EventQueue implements ApplyEvent.Listener {
     wakeUp = action;
   }
 
-  /** Takes the first requests that fit; returns their number, or -1 when closed. */
-  int offerCalls(List<ClientCall> offered) {
-    int taken = 0;
+  /** Returns false when the node has stopped. */
+  boolean offerCalls(List<ClientCall> offered) {
     synchronized (this) {
       if (closed) {
-        return -1;
+        return false;
       }
-      for (; taken < offered.size(); taken++) {
-        ClientCall call = offered.get(taken);
-        if (calls.size() >= maxRequests || callBytes + call.bytes() > maxRequestBytes) {
-          break;
-        }
-        calls.add(call);
-        callBytes += call.bytes();
-      }
+      calls.addAll(offered);
     }
-    if (taken > 0) {
-      wakeUp.run();
-    }
-    return taken;
+    wakeUp.run();
+    return true;
   }
 
   /** Whether a batch of this size fits. Called before the batch is decoded. */
@@ -163,7 +149,6 @@ public final class EventQueue implements ApplyEvent.Listener {
       bytes += call.bytes();
       delivery.calls.add(call);
     }
-    callBytes -= bytes;
   }
 
   synchronized boolean isEmpty() {

@@ -85,21 +85,21 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     this.metrics = metrics;
     this.events = events;
     NodeOptions.Limits limits = options.limits();
-    queue =
-        new EventQueue(limits.maxQueuedRequests(), limits.maxQueuedBytes(), limits.maxPeerBytes());
+    queue = new EventQueue(limits.maxPeerBytes());
     snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), queue);
     SortedMap<Integer, StateMachineHandle> stateMachines = new TreeMap<>();
-    Map<Integer, Integer> maxCommandBytes = new HashMap<>();
+    Map<Integer, ClientIngress.Group> groups = new HashMap<>();
     for (RecoveredReplica replica : recovered) {
       int group = replica.spec().group();
       stateMachines.put(group, replica.stateMachine());
-      maxCommandBytes.put(group, replica.spec().maxCommandBytes());
+      groups.put(
+          group, new ClientIngress.Group(replica.spec().maxCommandBytes(), replica.inflight()));
       snapshots.exchange().register(group, replica.snapshots());
     }
     applier = new Applier(env.clock(), queue, metrics, stateMachines);
     ReplicaContext context = new ReplicaContext(options, env, metrics, events, applier, snapshots);
     loop = new NodeLoop(context, queue, wal, recovered, incarnation, fatal);
-    ingress = new ClientIngress(limits, maxCommandBytes, env.clock(), queue, metrics);
+    ingress = new ClientIngress(limits, groups, env.clock(), queue, metrics);
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
 

@@ -48,6 +48,7 @@ public final class NodeRecovery {
   private final FatalHandler fatal;
   private final NodeMetrics metrics;
   private final NodeEvents events;
+  private final InflightLimit inflightLimit;
 
   private NodeRecovery(NodeOptions options, NodeEnvironment env, FatalHandler fatal) {
     this.options = options;
@@ -55,6 +56,8 @@ public final class NodeRecovery {
     this.fatal = fatal;
     this.metrics = new NodeMetrics(env.clock().nanoTime());
     this.events = new NodeEvents(env.clock());
+    this.inflightLimit =
+        new InflightLimit(options.limits().maxQueuedRequests(), options.limits().maxQueuedBytes());
   }
 
   /**
@@ -144,9 +147,7 @@ public final class NodeRecovery {
           stored.base().index() + 1,
           stored.lastIndex(),
           applied.index());
-      InflightLimit inflight =
-          new InflightLimit(
-              options.limits().maxQueuedRequests(), options.limits().maxQueuedBytes());
+      InflightLimit.Share inflight = inflightLimit.newShare();
       GroupMetrics groupMetrics = new GroupMetrics(inflight::requests);
       metrics.add(spec.group(), groupMetrics);
       StateMachineHandle handle =

@@ -14,7 +14,6 @@ import dev.flotilla.raft.core.Input;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.CommandFrame;
-import dev.flotilla.raft.request.InflightLimit;
 import dev.flotilla.raft.request.PendingProposals;
 import dev.flotilla.raft.request.PendingProposals.Proposal;
 import dev.flotilla.raft.request.PendingReads;
@@ -42,7 +41,6 @@ final class ClientRequests {
   private final int group;
   private final GroupMetrics metrics;
   private final StateMachine stateMachine;
-  private final InflightLimit inflight;
   private final LeaderClock leaderClock;
   private final PendingProposals proposals = new PendingProposals();
   private final PendingReads reads = new PendingReads();
@@ -65,16 +63,11 @@ final class ClientRequests {
   /** Whether the disk has room to apply committed entries. */
   private boolean hasSpace = true;
 
-  ClientRequests(
-      ReplicaContext context,
-      StateMachineHandle handle,
-      InflightLimit inflight,
-      LeaderClock leaderClock) {
+  ClientRequests(ReplicaContext context, StateMachineHandle handle, LeaderClock leaderClock) {
     this.context = context;
     this.group = handle.group;
     this.metrics = handle.metrics;
     this.stateMachine = handle.machine;
-    this.inflight = inflight;
     this.leaderClock = leaderClock;
   }
 
@@ -118,10 +111,6 @@ final class ClientRequests {
     }
     if (kind == ClientCall.Kind.COMMAND && lacksSpaceFor(call.body())) {
       refuse(call, ErrorCode.ERROR_CODE_DISK_FULL, "the leader's disk is nearly full");
-      return;
-    }
-    if (!call.enter(inflight)) {
-      refuse(call, ErrorCode.ERROR_CODE_OVERLOADED, "too many requests are under way");
       return;
     }
     switch (kind) {

@@ -13,4 +13,4 @@ public record RecoveredReplica(
     GroupLog log,
     SnapshotStore snapshots,
     StateMachineHandle stateMachine,
-    InflightLimit inflight) {}
+    InflightLimit.Share inflight) {}

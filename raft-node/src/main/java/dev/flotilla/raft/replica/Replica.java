@@ -111,7 +111,7 @@ public final class Replica implements Effects {
             context.clock,
             stateMachine.machine.clockMillis(),
             () -> core.reachedByQuorum(context.wallClocks::millis));
-    this.requests = new ClientRequests(context, stateMachine, recovered.inflight(), leaderClock);
+    this.requests = new ClientRequests(context, stateMachine, leaderClock);
     this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
     this.compaction = new CompactionPolicy(context.options.limits(), stored, context.nowNanos);

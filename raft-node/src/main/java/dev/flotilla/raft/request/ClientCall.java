@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client request inside the node. One thread at a time uses it: first the loop, then the
- * applier.
+ * One client request inside the node. One thread at a time uses it: the transport's, the loop, then
+ * the applier.
  *
  * <p>{@link #answer} sends the first reply and drops later ones, so every request is answered
  * exactly once (H31). Code that applies, refuses or expires a request needs no knowledge of the
@@ -27,7 +27,7 @@ public final class ClientCall {
   private final int bytes;
   private final long minIndex;
   private @Nullable ByteString body;
-  private @Nullable InflightLimit inflight;
+  private InflightLimit.@Nullable Share inflight;
   private boolean answered;
 
   public enum Kind {
@@ -126,10 +126,10 @@ public final class ClientCall {
   }
 
   /**
-   * Counts this request against its replica's limit until it is answered; false when the limit is
+   * Counts this request against its group's share until it is answered; false when the limit is
    * reached.
    */
-  public boolean enter(InflightLimit limit) {
+  public boolean enter(InflightLimit.Share limit) {
     if (!limit.tryAdd(bytes)) {
       return false;
     }

@@ -4,39 +4,60 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits one replica's unanswered requests, by number and bytes, wherever they wait. A group
- * without a quorum therefore reaches its own limit and does not fill the node's queue.
+ * A node's limit on requests, from arrival to reply, wherever they wait. Thread-safe.
+ *
+ * <p>It counts bytes. A request counts at least {@code maxBytes / maxRequests}, which also limits
+ * their number. The node holds twice {@code maxBytes}, and a group may hold as much as remains
+ * free. One group without a quorum thus gets {@code maxBytes}, two get two thirds of that each, and
+ * the others still find room (H52).
  */
 public final class InflightLimit {
-  private final int maxRequests;
-  private final long maxBytes;
-  private final AtomicInteger requests = new AtomicInteger();
-  private final AtomicLong bytes = new AtomicLong();
-
-  public InflightLimit(int maxRequests, long maxBytes) {
-    this.maxRequests = maxRequests;
-    this.maxBytes = maxBytes;
-  }
+  private final long nodeBytes;
+  private final long minRequestBytes;
+  private final AtomicLong heldBytes = new AtomicLong();
 
   /**
-   * Only the node's event loop calls this, so the counts cannot grow between check and increment.
+   * @param maxRequests of one group
+   * @param maxBytes of one group
    */
-  boolean tryAdd(int size) {
-    if (requests.get() >= maxRequests || bytes.get() + size > maxBytes) {
+  public InflightLimit(int maxRequests, long maxBytes) {
+    this.nodeBytes = Math.multiplyExact(2, maxBytes);
+    this.minRequestBytes = Math.max(1, maxBytes / maxRequests);
+  }
+
+  /** The requests of one group. */
+  public final class Share {
+    private final AtomicInteger requests = new AtomicInteger();
+    private final AtomicLong bytes = new AtomicLong();
+
+    /** Counts first and checks afterwards, so that concurrent callers cannot exceed the limit. */
+    boolean tryAdd(int size) {
+      long cost = Math.max(size, minRequestBytes);
+      // An idle group always takes one request, so that no other groups can stop it.
+      boolean idle = requests.getAndIncrement() == 0;
+      long held = bytes.addAndGet(cost);
+      long free = nodeBytes - heldBytes.addAndGet(cost);
+      if (held <= free || idle) {
+        return true;
+      }
+      remove(size);
       return false;
     }
-    requests.incrementAndGet();
-    bytes.addAndGet(size);
-    return true;
+
+    void remove(int size) {
+      long cost = Math.max(size, minRequestBytes);
+      requests.decrementAndGet();
+      bytes.addAndGet(-cost);
+      heldBytes.addAndGet(-cost);
+    }
+
+    public int requests() {
+      return requests.get();
+    }
   }
 
-  /** Called by the loop or the applier when a request is answered. */
-  void remove(int size) {
-    requests.decrementAndGet();
-    bytes.addAndGet(-size);
-  }
-
-  public int requests() {
-    return requests.get();
+  /** Creates the share of one more group. */
+  public Share newShare() {
+    return new Share();
   }
 }

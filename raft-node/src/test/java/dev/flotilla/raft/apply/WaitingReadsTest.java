@@ -40,7 +40,7 @@ final class WaitingReadsTest {
     TreeMap<Integer, StateMachineHandle> slots = new TreeMap<>();
     GroupMetrics metrics = new GroupMetrics(() -> 0);
     slots.put(1, new StateMachineHandle(1, "g1", machine, metrics));
-    EventQueue queue = new EventQueue(1_000, 1 << 20, 1 << 20);
+    EventQueue queue = new EventQueue(1 << 20);
     applier = new Applier(clock, queue, new NodeMetrics(clock.nanoTime()), slots);
   }
 

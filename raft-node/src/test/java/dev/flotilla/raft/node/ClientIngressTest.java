@@ -8,6 +8,7 @@ import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.env.SystemClock;
+import dev.flotilla.raft.request.InflightLimit;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -17,10 +18,14 @@ final class ClientIngressTest {
   @Test
   void noClientKeepsARequestForWeeks() {
     SystemClock clock = new SystemClock();
-    EventQueue queue = new EventQueue(10, 1_000, 1_000);
+    EventQueue queue = new EventQueue(1_000);
     ClientIngress ingress =
         new ClientIngress(
-            NodeOptions.Limits.DEFAULT, Map.of(1, 1 << 10), clock, queue, new NodeMetrics(1));
+            NodeOptions.Limits.DEFAULT,
+            Map.of(1, new ClientIngress.Group(1 << 10, new InflightLimit(10, 1_000).newShare())),
+            clock,
+            queue,
+            new NodeMetrics(1));
     Request forever =
         Request.newBuilder()
             .setGroup(1)

@@ -14,6 +14,7 @@ import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.env.ManualClock;
 import dev.flotilla.raft.request.CommandFrame;
+import dev.flotilla.raft.request.InflightLimit;
 import dev.flotilla.testing.Fuzzer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -61,11 +62,11 @@ final class ClientRequestFuzzTest {
   }
 
   private static void submit(RequestBatch batch) {
-    EventQueue queue = new EventQueue(10, 1_000, 1_000);
+    EventQueue queue = new EventQueue(1_000);
     ClientIngress ingress =
         new ClientIngress(
             NodeOptions.Limits.DEFAULT,
-            Map.of(1, 1 << 10),
+            Map.of(1, new ClientIngress.Group(1 << 10, new InflightLimit(10, 1_000).newShare())),
             new ManualClock(),
             queue,
             new NodeMetrics(1));

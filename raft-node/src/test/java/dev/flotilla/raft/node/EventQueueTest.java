@@ -31,28 +31,8 @@ final class EventQueueTest {
   }
 
   @Test
-  void requestsAreTakenUpToTheirNumber() {
-    EventQueue queue = new EventQueue(10, 1_000, 1_000);
-
-    assertThat(queue.offerCalls(calls(7, 1))).isEqualTo(7);
-    assertThat(queue.offerCalls(calls(7, 1))).isEqualTo(3);
-    queue.drainInto(delivery);
-    assertThat(delivery.calls).hasSize(10);
-    assertThat(queue.offerCalls(calls(7, 1))).isEqualTo(7);
-  }
-
-  @Test
-  void requestsAreTakenUpToTheirBytes() {
-    EventQueue queue = new EventQueue(100, 1_000, 1_000);
-
-    assertThat(queue.offerCalls(calls(5, 300))).isEqualTo(3);
-    queue.drainInto(delivery);
-    assertThat(queue.offerCalls(calls(5, 300))).isEqualTo(3);
-  }
-
-  @Test
   void onePassTakesABoundedAmountAndLeavesTheRest() {
-    EventQueue queue = new EventQueue(100_000, Long.MAX_VALUE, Long.MAX_VALUE);
+    EventQueue queue = new EventQueue(Long.MAX_VALUE);
     queue.offerCalls(calls(EventQueue.PASS_REQUESTS + 5, 1));
     for (int i = 0; i < 5; i++) {
       queue.offerPeer(peerBatch(EventQueue.PASS_PEER_BYTES / 2));
@@ -70,7 +50,7 @@ final class EventQueueTest {
 
   @Test
   void peersMessagesBeyondTheLimitAreDroppedButOneAlwaysFits() {
-    EventQueue queue = new EventQueue(10, 1_000, 1_000);
+    EventQueue queue = new EventQueue(1_000);
 
     assertThat(queue.offerPeer(peerBatch(5_000))).isTrue();
     assertThat(queue.offerPeer(peerBatch(1))).isFalse();
@@ -80,7 +60,7 @@ final class EventQueueTest {
 
   @Test
   void completionsAreNeverDropped() {
-    EventQueue queue = new EventQueue(0, 0, 0);
+    EventQueue queue = new EventQueue(0);
     for (int i = 0; i < 10_000; i++) {
       queue.onEvent(new ApplyEvent.Drained());
     }
@@ -93,7 +73,7 @@ final class EventQueueTest {
 
   @Test
   void quietMailWakesNobodyAndIsDeliveredWithTheRest() {
-    EventQueue queue = new EventQueue(10, 1_000, 1_000);
+    EventQueue queue = new EventQueue(1_000);
     List<String> wakes = new ArrayList<>();
     queue.onEvents(() -> wakes.add("wake"));
     queue.onQuietEvent(new ApplyEvent.Drained());
@@ -107,10 +87,10 @@ final class EventQueueTest {
 
   @Test
   void aClosedQueueTakesNothingFromOutside() {
-    EventQueue queue = new EventQueue(10, 1_000, 1_000);
+    EventQueue queue = new EventQueue(1_000);
     queue.close();
 
-    assertThat(queue.offerCalls(calls(1, 1))).isEqualTo(-1);
+    assertThat(queue.offerCalls(calls(1, 1))).isFalse();
     assertThat(queue.offerPeer(peerBatch(1))).isFalse();
     assertThat(queue.ask(new LoopEvent.PeerDisconnected(2))).isFalse();
   }
