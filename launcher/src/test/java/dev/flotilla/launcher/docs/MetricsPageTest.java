@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,7 +42,7 @@ final class MetricsPageTest {
 
   @TempDir Path temp;
 
-  private record Metric(String name, String type, String help, Set<String> labels) {}
+  private record Metric(String name, String type, Set<String> labels) {}
 
   @Test
   void thePageNamesEveryMetricAndNoOther() throws Exception {
@@ -88,14 +89,11 @@ final class MetricsPageTest {
             List.of(
                 "# Metrics",
                 "",
-                "Nodes and balancers serve these at `/metrics` of their HTTP ports, in Prometheus'"
-                    + " text format. Alert rules and",
-                "dashboards are in `deploy/`. `MetricsPageTest` writes this page.",
-                "",
-                "- Names end in their unit: seconds, bytes, ratio (0 to 1).",
-                "- `_total` counts from the start of the process. `_info` is always 1.",
-                "- A histogram has `_bucket`, `_sum` and `_count`.",
-                "- No label holds a key.",
+                "Nodes and balancers serve these at `/metrics` of their HTTP ports, each with its"
+                    + " meaning:",
+                "`curl -s 127.0.0.1:8081/metrics | grep HELP`. No label holds a key. Alert rules"
+                    + " and dashboards are in `deploy/`.",
+                "`MetricsPageTest` writes this page.",
                 "",
                 "## Nodes",
                 ""));
@@ -107,40 +105,29 @@ final class MetricsPageTest {
             "",
             "## Both",
             "",
-            "Nodes in one process show the same figures.",
-            "",
-            "| metric | meaning |",
-            "| --- | --- |",
-            "| `flotilla_certificate_expiry_timestamp_seconds`,"
-                + " `flotilla_authority_expiry_timestamp_seconds` | With TLS: when the certificate"
-                + " and the last trusted authority expire, in seconds since 1970. |",
-            "| `jvm_memory_used_bytes`, `jvm_memory_max_bytes` | Memory of the JVM, by `area` and"
-                + " `id`. |",
-            "| `jvm_gc_pause_seconds` | Pauses of the garbage collector. |",
-            "| `process_cpu_usage` | Share of all processors, 0 to 1. |",
-            "| `process_files_open_files`, `process_files_max_files` | File descriptors. |",
-            "| `process_uptime_seconds` | Time since the start. |",
+            "Every process also has Micrometer's `jvm_*` and `process_*` metrics, and with TLS",
+            "`flotilla_certificate_expiry_timestamp_seconds` and"
+                + " `flotilla_authority_expiry_timestamp_seconds`.",
+            "Nodes in one process show the same figures for these.",
             ""));
     return String.join("\n", lines);
   }
 
+  /** One row for the metrics that have the same labels and kind. */
   private static void table(List<String> lines, String scrape) {
-    lines.add("| metric | kind | labels | meaning |");
-    lines.add("| --- | --- | --- | --- |");
+    Map<String, List<String>> rows = new TreeMap<>();
     for (Metric metric : metrics(scrape).values()) {
-      lines.add(
-          "| `"
-              + metric.name()
-              + "` | "
-              + metric.type()
-              + " | "
-              + metric.labels().stream()
-                  .map(label -> "`" + label + "`")
-                  .collect(Collectors.joining(" "))
-              + " | "
-              + metric.help()
-              + " |");
+      String labels = metric.labels().isEmpty() ? "none" : quoted(metric.labels());
+      rows.computeIfAbsent(labels + " | " + metric.type(), _ -> new ArrayList<>())
+          .add(metric.name());
     }
+    lines.add("| labels | kind | metrics |");
+    lines.add("| --- | --- | --- |");
+    rows.forEach((head, names) -> lines.add("| " + head + " | " + quoted(names) + " |"));
+  }
+
+  private static String quoted(Collection<String> names) {
+    return names.stream().map(name -> "`" + name + "`").collect(Collectors.joining(", "));
   }
 
   private static Map<String, Metric> metrics(String scrape) {
@@ -168,9 +155,8 @@ final class MetricsPageTest {
     Map<String, Metric> metrics = new TreeMap<>();
     types.forEach((name, type) -> {
       if (name.startsWith("flotilla_")) {
-        String help = helps.getOrDefault(name, "");
-        assertThat(help).as("the meaning of " + name).isNotBlank();
-        metrics.put(name, new Metric(name, type, help, labels.getOrDefault(name, new TreeSet<>())));
+        assertThat(helps.get(name)).as("the meaning of " + name).isNotBlank();
+        metrics.put(name, new Metric(name, type, labels.getOrDefault(name, new TreeSet<>())));
       }
     });
     return metrics;
