@@ -11,7 +11,7 @@ import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.launcher.config.ProcessCredentials;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
@@ -108,18 +108,18 @@ public final class SuiteSecurity {
       throw new IOException(e);
     }
     URI balancer = URI.create(url(config.balancer().advertise().toString()));
-    KvClient admin = new KvClient(balancer, TIMEOUT, context(Party.ADMIN));
+    HttpApi admin = new HttpApi(balancer, TIMEOUT, context(Party.ADMIN));
     admin.post("/api/access", Map.of("action", "grant", "role", "keys", "read", "", "write", ""));
-    KvClient.Reply added =
+    HttpApi.Response added =
         admin.post("/api/access", Map.of("action", "add-user", "user", "tests", "role", "keys"));
     token = added.document().path("token").asString("");
     assertThat(token).as(added.detail()).isNotEmpty();
-    KvClient user = new KvClient(balancer, TIMEOUT, context(Party.USER), token);
+    HttpApi user = new HttpApi(balancer, TIMEOUT, context(Party.USER), token);
     Awaitility.await("the token is valid")
         .atMost(TIMEOUT)
         .ignoreException(CommandFailure.class)
-        .until(() -> user.find("absent").isEmpty());
-    KvClient nobody = new KvClient(balancer, TIMEOUT, context(Party.USER));
+        .until(() -> user.send("GET", HttpApi.keyPath("absent")).isAbsent());
+    HttpApi nobody = new HttpApi(balancer, TIMEOUT, context(Party.USER));
     assertThat(nobody.post("/request", Map.of()).status()).as("without a token").isEqualTo(401);
   }
 

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.admin;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.data.ClientOptions;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -225,12 +225,12 @@ public final class AccessCommand implements Callable<Integer> {
 
   private static JsonNode send(ClientOptions options, Map<String, @Nullable Object> fields) {
     fields.values().removeIf(Objects::isNull); // options that were not given
-    KvClient.Reply reply = options.client().post(PATH, fields);
+    HttpApi.Response reply = options.client().post(PATH, fields);
     if (reply.status() != 200) {
       throw new CommandFailure(
           reply.status() == 404 ? ExitCode.NOT_FOUND : ExitCode.FAILED,
           reply.detail(),
-          reply.status() == 401 ? KvClient.LOG_IN : "flotilla access lists users and roles.");
+          reply.status() == 401 ? HttpApi.LOG_IN : "flotilla access lists users and roles.");
     }
     return reply.document();
   }

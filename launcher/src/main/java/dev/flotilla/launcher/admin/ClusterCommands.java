@@ -6,7 +6,7 @@ import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.data.ClientOptions;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
@@ -62,7 +62,7 @@ public interface ClusterCommands {
     Optional<URI> balancer = options.cluster().balancer();
     if (balancer.isPresent()) {
       JsonNode groups =
-          new KvClient(balancer.get(), timeout, tls.context(Optional.empty()), token.token())
+          new HttpApi(balancer.get(), timeout, tls.context(Optional.empty()), token.token())
               .get("/api/status");
       return balancerStatus(groups, options);
     }
@@ -129,7 +129,7 @@ public interface ClusterCommands {
         "  flotilla health -c http://host:8080 --timeout 2s"
       })
   default int health(@Mixin ClientOptions options) {
-    KvClient.Reply answer = options.client().post("/api/health", Map.of());
+    HttpApi.Response answer = options.client().post("/api/health", Map.of());
     if (!answer.document().has("groups")) {
       throw CommandFailure.failed(answer.detail(), "Is it a balancer of this version?");
     }

@@ -5,7 +5,7 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.data.ClientOptions;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.node.StatusDocuments;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -65,7 +65,7 @@ public final class StepDownCommand implements Callable<Integer> {
   }
 
   private int stepDownGroup() {
-    KvClient.Reply reply = options.client().post("/api/step-down", Map.of("group", target));
+    HttpApi.Response reply = options.client().post("/api/step-down", Map.of("group", target));
     if (!reply.document().has("done")) {
       throw new CommandFailure(
           switch (reply.status()) {

@@ -5,7 +5,7 @@ import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ProcessCredentials;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.URI;
@@ -41,8 +41,8 @@ public final class RootToken {
       return Optional.empty();
     }
     try (Credentials operator = Credentials.load(tls.files(ProcessCredentials.ADMIN))) {
-      KvClient balancer =
-          new KvClient(
+      HttpApi balancer =
+          new HttpApi(
               URI.create(config.scheme() + config.balancer().advertise()),
               TIMEOUT,
               operator.sslContext());
@@ -62,9 +62,9 @@ public final class RootToken {
 
   private record Attempt(String token, String problem) {}
 
-  private static Attempt enable(KvClient balancer) {
+  private static Attempt enable(HttpApi balancer) {
     try {
-      KvClient.Reply reply = balancer.post("/api/access", Map.of("action", "enable"));
+      HttpApi.Response reply = balancer.post("/api/access", Map.of("action", "enable"));
       return new Attempt(reply.document().path("token").asString(""), reply.detail());
     } catch (CommandFailure e) {
       return new Attempt("", e.text());

@@ -6,7 +6,7 @@ import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.cluster.StartScript;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.options.TlsOptions;
 import java.io.IOException;
 import java.net.URI;
@@ -170,10 +170,10 @@ public final class LocalCluster implements LocalNodes {
   private static String network(
       ProcessFile cluster, ProcessFile.NodeEntry node, String what, String done)
       throws RefusedException {
-    KvClient.Reply reply;
+    HttpApi.Response reply;
     try {
       reply =
-          new KvClient(
+          new HttpApi(
                   URI.create(cluster.url(node.http())),
                   HTTP_TIMEOUT,
                   new TlsOptions().context(cluster.adminFiles()))

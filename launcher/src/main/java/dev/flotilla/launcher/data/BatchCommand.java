@@ -156,7 +156,7 @@ public final class BatchCommand implements Callable<Integer> {
       ObjectNode document = Json.MAPPER.createObjectNode().put("line", line.number());
       terminal.line(document.setAll(result).toString());
     } else if (isFailure) {
-      String problem = KvClient.problemText(result, 0);
+      String problem = HttpApi.problemText(result, 0);
       terminal.line(line.number() + ": " + terminal.red("failed: ") + problem);
     } else {
       terminal.line(line.number() + ": " + (isAbsent ? "absent" : outcome(line, status, result)));

@@ -46,9 +46,9 @@ public final class ClientOptions {
     return output.json();
   }
 
-  public KvClient client() {
+  public HttpApi client() {
     Balancer to = balancer();
-    return new KvClient(to.url(), timeout, tls.context(to.certificates()), token.token());
+    return new HttpApi(to.url(), timeout, tls.context(to.certificates()), token.token());
   }
 
   /**
@@ -59,25 +59,32 @@ public final class ClientOptions {
   FlotillaClient connect(Terminal terminal) {
     warnOfUnusedToken(terminal);
     Balancer to = balancer();
-    if (tls.files(to.certificates()).isEmpty()
-        && new KvClient(to.url(), PROBE_TIMEOUT, tls.context(to.certificates()))
-            .needsLogIn(BalancerSource.PATH)) {
+    Optional<CertificateFiles> files = tls.files(to.certificates());
+    if (files.isEmpty() && needsLogIn(to)) {
       throw CommandFailure.failed(
           "The cluster requires a login. This command talks to the nodes, which take no token.",
           "It needs a cluster with TLS, and --ca and --cert.");
     }
     try {
       FlotillaClientBuilder builder = FlotillaClient.builder(to.url().toString()).timeout(timeout);
-      tls.files(to.certificates())
-          .ifPresent(files -> builder.tls(files.authorities(), files.certificate(), files.key()));
+      files.ifPresent(own -> builder.tls(own.authorities(), own.certificate(), own.key()));
       return builder.connect();
     } catch (NotAppliedException e) {
       throw CommandFailure.failed(
           String.valueOf(e.getMessage()),
-          "https".equals(to.url().getScheme()) && tls.files(to.certificates()).isEmpty()
+          "https".equals(to.url().getScheme()) && files.isEmpty()
               ? "This command talks to the nodes, which take no token. It needs --ca and --cert."
               : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
+    }
+  }
+
+  private boolean needsLogIn(Balancer to) {
+    HttpApi api = new HttpApi(to.url(), PROBE_TIMEOUT, tls.context(to.certificates()));
+    try {
+      return api.send("GET", BalancerSource.PATH).status() == 401;
+    } catch (CommandFailure noAnswer) {
+      return false;
     }
   }
 
@@ -103,11 +110,7 @@ public final class ClientOptions {
   /**
    * @param certificates the admin certificate; empty without TLS, or if only a URL was given
    */
-  private record Balancer(URI url, Optional<CertificateFiles> certificates) {
-    static Balancer of(String url, Optional<CertificateFiles> certificates) {
-      return new Balancer(ClusterOption.parse(url), certificates);
-    }
-  }
+  private record Balancer(URI url, Optional<CertificateFiles> certificates) {}
 
   private Balancer balancer() {
     Optional<URI> url = cluster.balancer();
@@ -119,12 +122,12 @@ public final class ClientOptions {
         cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
     if (running.isPresent()) {
       ProcessFile file = running.get();
-      return Balancer.of(file.url(file.balancer().http()), file.adminFiles());
+      return new Balancer(ClusterOption.parse(file.url(file.balancer().http())), file.adminFiles());
     }
     ClusterConfig config = cluster.config();
     ClusterConfig.Tls secure = config.security().tls();
-    return Balancer.of(
-        config.scheme() + config.balancer().advertise(),
+    return new Balancer(
+        ClusterOption.parse(config.scheme() + config.balancer().advertise()),
         Optional.ofNullable(secure).map(folder -> folder.files(ProcessCredentials.ADMIN)));
   }
 }

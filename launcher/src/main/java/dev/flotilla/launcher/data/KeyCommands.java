@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.launcher.data.HttpApi.Response;
+import static dev.flotilla.launcher.data.HttpApi.keyPath;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.terminal.Json;
@@ -49,7 +51,7 @@ public interface KeyCommands {
       @Option(names = "--raw", description = "Prints the value's bytes and no line end.")
           boolean raw,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    KvClient.Answer answer = options.client().get(key, consistency.name());
+    Response answer = options.client().send("GET", keyPath(key, "consistency", consistency)).orFail(key);
     if (options.json()) {
       terminal().line(Json.text(document(key, answer)));
       return ExitCode.DONE;
@@ -62,7 +64,7 @@ public interface KeyCommands {
   }
 
   /** The value as text if it is UTF-8, else in Base64 under another field name. */
-  private static Map<String, @Nullable Object> document(String key, KvClient.Answer answer) {
+  private static Map<String, @Nullable Object> document(String key, Response answer) {
     Optional<String> text = OneLine.utf8(answer.body());
     String name = text.isPresent() ? "value" : "valueBase64";
     String value = text.orElseGet(() -> Base64.getEncoder().encodeToString(answer.body()));
@@ -106,20 +108,29 @@ public interface KeyCommands {
     if (ifAbsent && revision != null) {
       throw CommandFailure.usage("--if-absent and --if-revision exclude each other.", "");
     }
-    Map<String, String> conditions = ifAbsent ? KvClient.IF_ABSENT : KvClient.ifRevision(revision);
-    return written(
-        options, key, options.client().put(key, ValueInput.bytes(value), ttl, conditions));
+    byte[] bytes = ValueInput.bytes(value);
+    String path = keyPath(key, "ttl", ttl);
+    return written(options, key, options.client().send("PUT", path, condition(ifAbsent, revision), bytes));
   }
 
-  private int written(ClientOptions options, String key, KvClient.Answer written) {
+  /** The headers of a write that needs an absent key, a revision, or neither. */
+  private static Map<String, String> condition(boolean absent, @Nullable String revision) {
+    if (revision != null) {
+      return Map.of("If-Match", "\"" + revision.replace("\"", "") + "\"");
+    }
+    return absent ? Map.of("If-None-Match", "*") : Map.of();
+  }
+
+  private int written(ClientOptions options, String key, Response written) {
+    boolean created = written.orFail(key).status() == 201;
     options.print(
         terminal(),
         Json.object(
             "key", key,
-            "created", written.created(),
+            "created", created,
             "revision", written.revision(),
             "group", written.group()),
-        (written.created() ? "created" : "replaced") + ", revision " + written.revision());
+        (created ? "created" : "replaced") + ", revision " + written.revision());
     return ExitCode.DONE;
   }
 
@@ -138,7 +149,8 @@ public interface KeyCommands {
               description = "Only if the key has this revision. Exit code 4 otherwise.")
           @Nullable String revision,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    KvClient.Answer answer = options.client().delete(key, KvClient.ifRevision(revision));
+    Map<String, String> condition = condition(false, revision);
+    Response answer = options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY).orFail(key);
     options.print(
         terminal(), Json.object("key", key, "deleted", true, "group", answer.group()), "deleted");
     return ExitCode.DONE;
@@ -180,14 +192,15 @@ public interface KeyCommands {
               defaultValue = "1",
               description = "What to add; may be negative. Default: 1.")
           long by) {
-    KvClient.Answer added = options.client().add(key, by, min, max, ttl);
+    String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", ttl);
+    Response added = options.client().send("POST", path).orFail(key);
     String sum = new String(added.body(), StandardCharsets.US_ASCII);
     options.print(
         terminal(),
         Json.object(
             "key", key,
             "value", Long.parseLong(sum),
-            "created", added.created(),
+            "created", added.status() == 201,
             "revision", added.revision(),
             "group", added.group()),
         sum);
@@ -245,34 +258,32 @@ public interface KeyCommands {
           "As in: flotilla cas KEY EXPECTED NEW, or: flotilla cas --absent KEY NEW");
     }
     byte[] value = ValueInput.bytes(third == null ? second : third);
-    KvClient client = options.client();
-    if (absent) {
-      return written(
-          options,
+    HttpApi api = options.client();
+    String revision = absent ? null : revisionWithValue(api, key, second);
+    Response response = api.send("PUT", keyPath(key, "ttl", ttl), condition(absent, revision), value);
+    if (response.status() == 412) {
+      throw differs(
           key,
-          client
-              .putIf(key, value, ttl, KvClient.IF_ABSENT)
-              .orElseThrow(() -> differs(key, "There is a key " + key + " already")));
+          absent
+              ? "There is a key " + key + " already"
+              : key + " had the expected value at revision " + revision + " and was changed since");
     }
-    KvClient.Answer seen =
-        client
-            .find(key)
-            .orElseThrow(() ->
-                CommandFailure.notFound(
-                    "There is no key " + key + ".", "To create it: flotilla cas --absent KEY NEW"));
-    String revision = "revision " + seen.revision();
-    if (!Arrays.equals(seen.body(), second.getBytes(StandardCharsets.UTF_8))) {
-      throw differs(key, "The value of " + key + " is another one (" + revision + ")");
+    return written(options, key, response);
+  }
+
+  /**
+   * @throws CommandFailure unless the key has the expected value
+   */
+  private static String revisionWithValue(HttpApi api, String key, String expected) {
+    Response seen = api.send("GET", keyPath(key));
+    if (seen.isAbsent()) {
+      throw CommandFailure.notFound(
+          "There is no key " + key + ".", "To create it: flotilla cas --absent KEY NEW");
     }
-    return written(
-        options,
-        key,
-        client
-            .putIf(key, value, ttl, KvClient.ifRevision(seen.revision()))
-            .orElseThrow(() ->
-                differs(
-                    key,
-                    key + " had the expected value at " + revision + " and was changed since")));
+    if (!Arrays.equals(seen.orFail(key).body(), expected.getBytes(StandardCharsets.UTF_8))) {
+      throw differs(key, "The value of " + key + " is another one (revision " + seen.revision() + ")");
+    }
+    return seen.revision();
   }
 
   private static CommandFailure differs(String key, String message) {

@@ -91,15 +91,16 @@ public final class ScanCommand implements Callable<Integer> {
   }
 
   /** Prints pages as they arrive. Returns whether more keys follow. */
-  private boolean printPages(KvClient client) {
+  private boolean printPages(HttpApi api) {
     long printed = 0;
     String cursor = "";
-    Map<String, String> range =
-        Map.of("prefix", prefix, "start", from, "end", to, "values", values ? "true" : "");
     while (true) {
       // One more than is printed, because a cursor does not prove that another key follows.
       int wanted = (int) Math.min(PAGE - 1, limit - printed) + 1;
-      JsonNode page = client.scan(range, wanted, cursor);
+      String query =
+          HttpApi.query(
+              "prefix", prefix, "start", from, "end", to, "values", values, "limit", wanted, "cursor", cursor);
+      JsonNode page = api.get("/v1/kv" + query);
       if (!page.path("keys").isArray()) {
         throw CommandFailure.failed(
             "The answer is not a list of keys.", "Check the URL of the balancer.");

@@ -13,7 +13,7 @@ import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ final class DemoTour {
   private final Terminal terminal;
   private final Path directory;
   private final ClusterConfig config;
-  private final KvClient client;
+  private final HttpApi client;
   private int step;
 
   /**
@@ -45,7 +45,7 @@ final class DemoTour {
     this.directory = directory;
     this.config = ClusterYaml.read(new DataDirectory(directory).configFile(), Overrides.none());
     this.client =
-        new KvClient(
+        new HttpApi(
             ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
   }
 
@@ -87,7 +87,7 @@ final class DemoTour {
     for (int i = 0; i < KEYS; i++) {
       put("demo/" + i, "value " + i);
     }
-    KvClient.Answer written = put(KEY, "hello");
+    HttpApi.Response written = put(KEY, "hello");
     long writeMillis = millisSince(startNanos);
     String group = written.group();
     terminal.line(
@@ -106,10 +106,10 @@ final class DemoTour {
     table();
 
     step("Nothing is lost", "flotilla get " + KEY);
-    terminal.line(text(client.get(KEY, "")));
+    terminal.line(text(client.read(KEY)));
     int found = 0;
     for (int i = 0; i < KEYS; i++) {
-      found += text(client.get("demo/" + i, "")).equals("value " + i) ? 1 : 0;
+      found += text(client.read("demo/" + i)).equals("value " + i) ? 1 : 0;
     }
     terminal.line(found + " of " + KEYS + " other keys hold what was written.");
     if (found != KEYS) {
@@ -176,11 +176,11 @@ final class DemoTour {
     terminal.line(new ClusterTable(config, fetchView(), false).text(terminal, ""));
   }
 
-  private KvClient.Answer put(String key, String value) {
-    return client.put(key, value.getBytes(StandardCharsets.UTF_8), "", Map.of());
+  private HttpApi.Response put(String key, String value) {
+    return client.write(key, value.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static String text(KvClient.Answer answer) {
+  private static String text(HttpApi.Response answer) {
     return new String(answer.body(), StandardCharsets.UTF_8);
   }
 

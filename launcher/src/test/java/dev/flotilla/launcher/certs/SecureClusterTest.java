@@ -18,7 +18,7 @@ import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.HostPort;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.node.BalancerInstance;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -107,7 +107,7 @@ class SecureClusterTest {
   private static Network network;
   private static Credentials operator;
   private static HttpClient http;
-  private static KvClient client;
+  private static HttpApi client;
 
   /**
    * Does what docs/security.md says for three machines. All are this one: 10.0.0.3 becomes
@@ -136,7 +136,7 @@ class SecureClusterTest {
     operator = Credentials.load(files(certificates.path(), "admin"));
     http = HttpClient.newBuilder().sslContext(operator.sslContext()).build();
     client =
-        new KvClient(
+        new HttpApi(
             URI.create("https://" + config.balancer().advertise()),
             Duration.ofSeconds(20),
             operator.sslContext());
@@ -392,7 +392,7 @@ class SecureClusterTest {
         .start(() -> {
           try {
             while (!done.get()) {
-              client.put("k", Integer.toString(writes.get()).getBytes(UTF_8), "", Map.of());
+              client.write("k", Integer.toString(writes.get()).getBytes(UTF_8));
               writes.incrementAndGet();
             }
             writing.complete(null);
@@ -573,7 +573,7 @@ class SecureClusterTest {
             .tls(files.authorities(), files.certificate(), files.key())
             .connect()) {
       java.put("java", "x");
-      assertThat(client.get("java", "linearizable").body()).isEqualTo("x".getBytes(UTF_8));
+      assertThat(client.read("java").body()).isEqualTo("x".getBytes(UTF_8));
     }
   }
 }

@@ -7,7 +7,7 @@ import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.node.BalancerInstance;
 import java.io.IOException;
 import java.net.URI;
@@ -44,8 +44,8 @@ class JvmClusterTest {
     assertThat(found.missing()).isEmpty();
   }
 
-  private static KvClient client(ClusterConfig config) {
-    return new KvClient(
+  private static HttpApi client(ClusterConfig config) {
+    return new HttpApi(
         URI.create("http://" + config.balancer().advertise()), Duration.ofSeconds(10));
   }
 
@@ -58,7 +58,7 @@ class JvmClusterTest {
     JvmCluster first = start(config);
     awaitReady(config);
     for (int i = 0; i < 50; i++) {
-      client(config).put("key-" + i, bytes("value-" + i), "", Map.of());
+      client(config).write("key-" + i, bytes("value-" + i));
     }
     assertThat(etcd(config, "put", "{\"key\":\"Z3JlZXRpbmc=\",\"value\":\"aGVsbG8=\"}"))
         .contains("\"revision\":\"2\"");
@@ -68,7 +68,7 @@ class JvmClusterTest {
     try {
       awaitReady(config);
       for (int i = 0; i < 50; i++) {
-        assertThat(client(config).get("key-" + i, "linearizable").body())
+        assertThat(client(config).read("key-" + i).body())
             .isEqualTo(bytes("value-" + i));
       }
       assertThat(etcd(config, "range", "{\"key\":\"Z3JlZXRpbmc=\"}"))
@@ -87,9 +87,9 @@ class JvmClusterTest {
     try {
       awaitReady(config);
       for (int i = 0; i < 20; i++) {
-        client(config).put("key-" + i, bytes("value-" + i), "", Map.of());
+        client(config).write("key-" + i, bytes("value-" + i));
       }
-      client(config).get("key-1", "linearizable");
+      client(config).read("key-1");
       String group = "{group=\"g1\",node=\"n1\"}";
       Map<String, Double> metrics = metrics(config);
       assertThat(metrics.get("flotilla_raft_commit_duration_seconds_count" + group)).isEqualTo(20);

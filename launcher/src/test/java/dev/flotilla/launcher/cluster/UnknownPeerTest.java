@@ -8,7 +8,7 @@ import dev.flotilla.launcher.FreePorts;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.node.BalancerInstance;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -92,7 +92,7 @@ class UnknownPeerTest {
     network = new Network(1);
     assertThat(Readiness.await(config, Duration.ofSeconds(60), () -> false, _ -> {}).missing())
         .isEmpty();
-    client().put("k", VALUE, "", Map.of());
+    client().write("k", VALUE);
   }
 
   @AfterAll
@@ -109,7 +109,7 @@ class UnknownPeerTest {
 
   @AfterEach
   void theClusterIsAsItWas() {
-    assertThat(client().get("k", "linearizable").body()).isEqualTo(VALUE);
+    assertThat(client().read("k").body()).isEqualTo(VALUE);
     for (int node = 1; node <= 3; node++) {
       assertThat(replica(node).getTerm()).isEqualTo(before.getTerm());
       assertThat(replica(node).getLeader()).isEqualTo(before.getLeader());
@@ -230,8 +230,8 @@ class UnknownPeerTest {
         });
   }
 
-  private static KvClient client() {
-    return new KvClient(
+  private static HttpApi client() {
+    return new HttpApi(
         URI.create("http://" + config.balancer().advertise()), Duration.ofSeconds(10));
   }
 

@@ -83,6 +83,34 @@ class ClientOptionsTest {
         .isInstanceOf(CommandFailure.class);
   }
 
+  /** Only the balancer checks roles and audits, and a user may be unable to reach the nodes. */
+  @Test
+  void keyCommandsSendTheTokenAndNeedOnlyTheBalancer(@TempDir Path folder) throws Exception {
+    String token = Files.writeString(folder.resolve("token"), "secret").toString();
+    String lines = Files.writeString(folder.resolve("lines"), "GET k").toString();
+    try (FakeBalancer balancer = new FakeBalancer()) {
+      balancer.token = "secret";
+      for (List<String> command :
+          List.of(
+              List.of("set", "k", "1"),
+              List.of("get", "k"),
+              List.of("incr", "k"),
+              List.of("cas", "k", "2", "3"),
+              List.of("scan"),
+              List.of("batch", lines),
+              List.of("delete", "k"))) {
+        List<String> arguments = new ArrayList<>(command);
+        arguments.addAll(List.of("-c", balancer.url()));
+        CommandRun refused = new CommandRun();
+        assertThat(refused.run(arguments.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
+        assertThat(refused.err()).contains(HttpApi.LOG_IN);
+        arguments.addAll(List.of("--token-file", token));
+        assertThat(run.run(arguments.toArray(String[]::new))).as(run.err()).isZero();
+      }
+      assertThat(balancer.requests).allMatch(request -> request.contains(" /v1/kv"));
+    }
+  }
+
   @Test
   void commandsThatTalkToNodesSayAtOnceThatATokenIsNotEnough(@TempDir Path folder)
       throws Exception {

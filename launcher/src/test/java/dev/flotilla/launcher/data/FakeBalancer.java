@@ -47,6 +47,9 @@ public final class FakeBalancer implements AutoCloseable {
 
   public boolean ready = true;
 
+  /** The token that requests need; empty = none. */
+  String token = "";
+
   private final Deque<Scripted> scripted = new ArrayDeque<>();
   private final HttpServer server;
   private long revision;
@@ -98,7 +101,10 @@ public final class FakeBalancer implements AutoCloseable {
     String path = exchange.getRequestURI().getRawPath();
     requests.add(method + " " + exchange.getRequestURI());
     Scripted next = scripted.peek();
-    if (next != null && next.method().equals(method)) {
+    String login = exchange.getRequestHeaders().getFirst("Authorization");
+    if (!token.isEmpty() && !("Bearer " + token).equals(login)) {
+      answer(exchange, 401, "{\"code\":\"UNAUTHENTICATED\",\"outcome\":\"not_applied\"}");
+    } else if (next != null && next.method().equals(method)) {
       scripted.remove();
       answer(exchange, next.status(), next.body());
     } else if (path.equals("/readyz")) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ProcessFile;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -95,15 +95,15 @@ final class DashboardIT {
     private final Thread thread;
     private volatile boolean ends;
 
-    Visitors(KvClient client) {
+    Visitors(HttpApi client) {
       thread = Thread.ofVirtual().start(() -> run(client));
     }
 
-    private void run(KvClient client) {
+    private void run(HttpApi client) {
       for (int i = 0; !ends; i++) {
         try {
-          client.put("session/" + i % 200, bytes("value " + i), "", Map.of());
-          client.get("session/" + i % 200, "");
+          client.write("session/" + i % 200, bytes("value " + i));
+          client.read("session/" + i % 200);
         } catch (RuntimeException e) {
           // A group has no leader at the moment; that is what is being looked at.
         }
@@ -120,8 +120,8 @@ final class DashboardIT {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static KvClient client() {
-    return new KvClient(URI.create("http://" + cluster.balancer()), Duration.ofSeconds(5));
+  private static HttpApi client() {
+    return new HttpApi(URI.create("http://" + cluster.balancer()), Duration.ofSeconds(5));
   }
 
   private static By test(String id) {
@@ -248,14 +248,14 @@ final class DashboardIT {
     find("key-value").sendKeys("hello");
     click(find("key-save"));
     await(() -> find("key-revision").getText().matches("[0-9]+"));
-    assertThat(new String(client().get("greeting", "").body(), StandardCharsets.UTF_8))
+    assertThat(new String(client().read("greeting").body(), StandardCharsets.UTF_8))
         .isEqualTo("hello");
-    client().put("greeting", bytes("changed elsewhere"), "", Map.of());
+    client().write("greeting", bytes("changed elsewhere"));
     find("key-value").clear();
     find("key-value").sendKeys("mine");
     click(find("key-save"));
     await(() -> find("key-conflict").isDisplayed());
-    assertThat(new String(client().get("greeting", "").body(), StandardCharsets.UTF_8))
+    assertThat(new String(client().read("greeting").body(), StandardCharsets.UTF_8))
         .isEqualTo("changed elsewhere");
     click(find("key-load-new"));
     await(() -> find("key-value").getDomProperty("value").contains("changed elsewhere"));

@@ -12,7 +12,7 @@ import dev.flotilla.launcher.cluster.Readiness;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.node.BalancerInstance;
 import dev.flotilla.launcher.observability.Dashboards.Expression;
 import java.io.IOException;
@@ -61,13 +61,13 @@ class ObservabilityIT {
             (exitCode, reason, cause) -> fail("fatal " + exitCode + ": " + reason, cause));
     Readiness found = Readiness.await(config, Duration.ofSeconds(60), () -> false, text -> {});
     assertThat(found.missing()).isEmpty();
-    KvClient client =
-        new KvClient(URI.create("http://" + config.balancer().advertise()), Duration.ofSeconds(10));
+    HttpApi client =
+        new HttpApi(URI.create("http://" + config.balancer().advertise()), Duration.ofSeconds(10));
     for (int i = 0; i < 50; i++) {
-      client.put("key-" + i, ("value-" + i).getBytes(UTF_8), "", Map.of());
-      client.get("key-" + i, "linearizable");
+      client.write("key-" + i, ("value-" + i).getBytes(UTF_8));
+      client.read("key-" + i);
     }
-    client.delete("key-0", Map.of());
+    client.send("DELETE", HttpApi.keyPath("key-0")).orFail("key-0");
     // Pauses are there to be measured once there was one.
     System.gc();
   }
