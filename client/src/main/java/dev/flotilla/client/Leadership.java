@@ -3,8 +3,8 @@ package dev.flotilla.client;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Leadership won in an election. It is lost when its lease is not renewed in time; see {@link Lock}
- * for the consequences.
+ * Leadership won in an election: a {@link Lock} whose holder publishes a value. Its {@linkplain
+ * #token token} is greater than that of every previous leader, and {@link #close} resigns.
  *
  * {@snippet :
  * try (Leadership leadership = client.keyspace().elect("scheduler", "10.0.0.7:9000")) {
@@ -12,34 +12,9 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }
  */
-public final class Leadership implements AutoCloseable {
-  private final Claim claim;
-
+public final class Leadership extends Lock {
   Leadership(Claim claim) {
-    this.claim = claim;
-  }
-
-  /**
-   * The fencing token: greater than that of every previous leader.
-   *
-   * {@snippet :
-   * long term = client.keyspace().elect("scheduler", "me").token();
-   * }
-   */
-  public long token() {
-    return claim.token();
-  }
-
-  /**
-   * Whether this process is still the leader. Uses the local clock, and becomes false before
-   * another leader can be elected.
-   *
-   * {@snippet :
-   * boolean leads = client.keyspace().elect("scheduler", "me").isHeld();
-   * }
-   */
-  public boolean isHeld() {
-    return claim.isHeld();
+    super(claim);
   }
 
   /**
@@ -53,29 +28,5 @@ public final class Leadership implements AutoCloseable {
    */
   public void proclaim(String value) {
     claim.put(value);
-  }
-
-  /**
-   * Completes when the leadership or the client is closed, or the leadership is lost. Dependent
-   * stages run on the client's own threads and must not block.
-   *
-   * {@snippet :
-   * client.keyspace().elect("scheduler", "me").ended().thenRun(() -> System.exit(1));
-   * }
-   */
-  public CompletableFuture<Void> ended() {
-    return claim.ended();
-  }
-
-  /**
-   * Resigns.
-   *
-   * {@snippet :
-   * client.keyspace().elect("scheduler", "me").close();
-   * }
-   */
-  @Override
-  public void close() {
-    claim.close();
   }
 }

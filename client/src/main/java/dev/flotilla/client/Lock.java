@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }
  */
-public final class Lock implements AutoCloseable {
-  private final Claim claim;
+public sealed class Lock implements AutoCloseable permits Leadership {
+  final Claim claim;
 
   Lock(Claim claim) {
     this.claim = claim;

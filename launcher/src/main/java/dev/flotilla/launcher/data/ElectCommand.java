@@ -67,12 +67,8 @@ public final class ElectCommand implements Callable<Integer> {
       if (value == null) {
         return show(client.keyspace().leader(name));
       }
-      try (Leadership leadership = client.keyspace().elect(name, value)) {
-        if (command.isEmpty()) {
-          terminal.line("elected, token " + leadership.token());
-        }
-        return new GuardedCommand(command).run(leadership.token(), leadership.ended());
-      }
+      Leadership leadership = client.keyspace().elect(name, value);
+      return new GuardedCommand(command).runHolding(leadership, terminal, "elected");
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.client.Lock;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.node.StopSignals;
@@ -29,15 +31,25 @@ final class GuardedCommand {
   }
 
   /**
+   * Runs the program, then releases the lock.
+   *
+   * @param state printed with the token when there is no program
+   */
+  int runHolding(Lock lock, Terminal terminal, String state) throws InterruptedException {
+    try (lock) {
+      if (command.isEmpty()) {
+        terminal.line(state + ", token " + lock.token());
+      }
+      return run(lock.token(), lock.ended(), StopSignals.install());
+    }
+  }
+
+  /**
    * @param token passed to the program in {@code FLOTILLA_FENCING_TOKEN}
    * @param lost completes when the lock or leadership is lost
    * @return the program's exit code
    * @throws CommandFailure when the program does not start, or the lock is lost
    */
-  int run(long token, CompletableFuture<Void> lost) throws InterruptedException {
-    return run(token, lost, StopSignals.install());
-  }
-
   int run(long token, CompletableFuture<Void> lost, StopSignals signals)
       throws InterruptedException {
     signals.beforeHalt(

@@ -65,12 +65,7 @@ public final class LockCommand implements Callable<Integer> {
         terminal.problem("error: Others hold " + name + ".");
         return ExitCode.COMPARE_FAILED;
       }
-      try (Lock lock = taken.get()) {
-        if (command.isEmpty()) {
-          terminal.line("held, token " + lock.token());
-        }
-        return new GuardedCommand(command).run(lock.token(), lock.ended());
-      }
+      return new GuardedCommand(command).runHolding(taken.get(), terminal, "held");
     }
   }
 }
