@@ -117,8 +117,9 @@ final class Claim implements AutoCloseable {
       if (ahead.size() == 1) {
         return true;
       }
+      ByteString before = ahead.get(ahead.size() - 2).getKey();
       Watch predecessor =
-          new Watch(calls, ahead.get(ahead.size() - 2).getKey(), ByteString.EMPTY, revision + 1);
+          new Watch(calls, before, ByteString.EMPTY, revision + 1, /* sharded= */ false);
       Duration left;
       do {
         left = remaining(startNanos, timeout);

@@ -133,8 +133,7 @@ public final class Keyspace {
    * }
    */
   public Watch watch(String prefix, long revision) {
-    ByteString bytes = ByteString.copyFromUtf8(prefix);
-    return new Watch(calls, KeyInterval.firstOf(bytes), KeyInterval.afterPrefix(bytes), revision);
+    return Watch.ofPrefix(calls, prefix, revision, /* sharded= */ false);
   }
 
   /**

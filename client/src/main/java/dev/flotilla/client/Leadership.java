@@ -1,7 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.concurrent.CompletableFuture;
-
 /**
  * Leadership won in an election: a {@link Lock} whose holder publishes a value. Its {@linkplain
  * #token token} is greater than that of every previous leader, and {@link #close} resigns.

@@ -1,8 +1,6 @@
 package dev.flotilla.client;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.WatchPosition;
-import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,17 +63,10 @@ public final class ShardedWatch implements AutoCloseable {
    * @param from where to begin; groups without a position begin now
    */
   ShardedWatch(Map<Integer, KeyspaceCalls> groups, String prefix, Map<Integer, Long> from) {
-    ByteString bytes = ByteString.copyFromUtf8(prefix);
     groups.forEach((group, calls) -> {
-      Long next = from.get(group);
-      parts.put(
-          group,
-          new GroupWatch(
-              Watch.ofShard(
-                  calls,
-                  KeyInterval.firstOf(bytes),
-                  KeyInterval.afterPrefix(bytes),
-                  next == null ? calls.revision() + 1 : next)));
+      Long given = from.get(group);
+      long next = given == null ? calls.revision() + 1 : given;
+      parts.put(group, new GroupWatch(Watch.ofPrefix(calls, prefix, next, /* sharded= */ true)));
     });
   }
 

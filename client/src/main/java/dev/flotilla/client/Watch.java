@@ -7,6 +7,7 @@ import dev.flotilla.proto.mvcc.v1.Event.EventType;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
+import dev.flotilla.range.KeyInterval;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,22 +39,21 @@ public final class Watch {
   /** Highest log index read so far. A replica must apply it before answering. */
   private long index;
 
-  Watch(KeyspaceCalls calls, ByteString key, ByteString rangeEnd, long revision) {
-    this(calls, key, rangeEnd, revision, false);
-  }
-
-  /** Watches one group of the sharded store. Its changes carry per-key revisions. */
-  static Watch ofShard(KeyspaceCalls calls, ByteString key, ByteString rangeEnd, long revision) {
-    return new Watch(calls, key, rangeEnd, revision, true);
-  }
-
-  private Watch(
-      KeyspaceCalls calls, ByteString key, ByteString rangeEnd, long revision, boolean sharded) {
+  /**
+   * @param sharded whether the group is of the sharded store, whose changes carry per-key revisions
+   */
+  Watch(KeyspaceCalls calls, ByteString key, ByteString rangeEnd, long revision, boolean sharded) {
     this.calls = calls;
     this.sharded = sharded;
     this.key = key;
     this.rangeEnd = rangeEnd;
     this.revision = revision;
+  }
+
+  static Watch ofPrefix(KeyspaceCalls calls, String prefix, long revision, boolean sharded) {
+    ByteString bytes = ByteString.copyFromUtf8(prefix);
+    return new Watch(
+        calls, KeyInterval.firstOf(bytes), KeyInterval.afterPrefix(bytes), revision, sharded);
   }
 
   /**
