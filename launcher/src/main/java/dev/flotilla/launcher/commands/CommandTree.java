@@ -38,6 +38,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -81,7 +82,7 @@ public final class CommandTree {
   private static CommandLine of(Terminal terminal, List<String> names) {
     CommandLine root = withHelp(annotated(new RootCommand(terminal)));
     root.getCommandSpec()
-        .addMixin("version", CommandSpec.forAnnotatedObject(new VersionOption(), FACTORY))
+        .addOption(flag("-V", "--version", "Shows the version.").versionHelp(true).build())
         .version("flotilla %s (Java %d)".formatted(Version.text(), Runtime.version().feature()));
     for (String name : names) {
       root.addSubcommand(name, command(name, terminal));
@@ -123,11 +124,10 @@ public final class CommandTree {
       case "status", "health", "verify" -> withHelp(method(ClusterCommands.class, name));
       case "watch-cluster" -> withHelp(method(ClusterCommands.class, "watch"));
       case "bench" ->
-          CheckoutProgram.commandLine(
+          checkoutProgram(
               name, "Measures a running cluster, or kills leaders to see what it loses.");
       case "simulate" ->
-          CheckoutProgram.commandLine(
-              name, "Tests whole clusters on simulated time, disks and network.");
+          checkoutProgram(name, "Tests whole clusters on simulated time, disks and network.");
       default -> throw new IllegalArgumentException(name);
     };
   }
@@ -168,27 +168,32 @@ public final class CommandTree {
     }
     command
         .getCommandSpec()
-        .addMixin("help", CommandSpec.forAnnotatedObject(new HelpOption(), FACTORY));
+        .addOption(flag("-h", "--help", "Shows this help.").usageHelp(true).build());
     command.getSubcommands().values().forEach(CommandTree::withHelp);
     return command;
   }
 
-  @CommandLine.Command
-  static final class HelpOption {
-    @CommandLine.Option(
-        names = {"-h", "--help"},
-        usageHelp = true,
-        description = "Shows this help.")
-    private boolean help;
+  private static OptionSpec.Builder flag(String letter, String name, String description) {
+    return OptionSpec.builder(letter, name).type(boolean.class).description(description);
   }
 
-  @CommandLine.Command
-  static final class VersionOption {
-    @CommandLine.Option(
-        names = {"-V", "--version"},
-        versionHelp = true,
-        description = "Shows the version.")
-    private boolean version;
+  /**
+   * A program that exists only in a source checkout, where the start script runs it. This lists it
+   * in the help and reports that it is missing in an installation.
+   */
+  private static CommandLine checkoutProgram(String name, String description) {
+    Runnable missing =
+        () -> {
+          throw CommandFailure.failed(
+              "flotilla %s needs a checkout of the sources; this installation has only what servers need."
+                  .formatted(name),
+              "");
+        };
+    CommandSpec spec = CommandSpec.wrapWithoutInspection(missing).name(name);
+    spec.usageMessage().description(description);
+    // Its arguments are parsed by the program itself.
+    spec.parser().unmatchedArgumentsAllowed(true).unmatchedOptionsArePositionalParams(true);
+    return new CommandLine(spec);
   }
 
   private static int report(Terminal terminal, Exception exception, ParseResult parsed) {
