@@ -65,9 +65,14 @@ public final class ClientOptions {
           "The cluster requires a login. This command talks to the nodes, which take no token.",
           "It needs a cluster with TLS, and --ca and --cert.");
     }
+    FlotillaClientBuilder builder = FlotillaClient.builder(to.url().toString());
     try {
-      FlotillaClientBuilder builder = FlotillaClient.builder(to.url().toString()).timeout(timeout);
-      files.ifPresent(own -> builder.tls(own.authorities(), own.certificate(), own.key()));
+      builder.timeout(timeout);
+    } catch (IllegalArgumentException tooLong) {
+      throw CommandFailure.usage("--timeout is at most 10m for this command.", "");
+    }
+    files.ifPresent(own -> builder.tls(own.authorities(), own.certificate(), own.key()));
+    try {
       return builder.connect();
     } catch (NotAppliedException e) {
       throw CommandFailure.failed(

@@ -112,6 +112,13 @@ class ClientOptionsTest {
   }
 
   @Test
+  void aTimeoutThatTheJavaClientRefusesIsMisuse() {
+    assertThat(run.run("export", "--timeout", "20m", "-c", "127.0.0.1:1"))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(run.err()).startsWith("error: --timeout is at most 10m for this command.");
+  }
+
+  @Test
   void commandsThatTalkToNodesSayAtOnceThatATokenIsNotEnough(@TempDir Path folder)
       throws Exception {
     String token = Files.writeString(folder.resolve("token"), "secret").toString();
