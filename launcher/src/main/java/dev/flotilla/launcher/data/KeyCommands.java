@@ -1,9 +1,10 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.launcher.data.HttpApi.Response;
 import static dev.flotilla.launcher.data.HttpApi.keyPath;
+
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.data.HttpApi.Response;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.PrintStream;
@@ -51,7 +52,8 @@ public interface KeyCommands {
       @Option(names = "--raw", description = "Prints the value's bytes and no line end.")
           boolean raw,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    Response answer = options.client().send("GET", keyPath(key, "consistency", consistency)).orFail(key);
+    Response answer =
+        options.client().send("GET", keyPath(key, "consistency", consistency)).orFail(key);
     if (options.json()) {
       terminal().line(Json.text(document(key, answer)));
       return ExitCode.DONE;
@@ -110,7 +112,8 @@ public interface KeyCommands {
     }
     byte[] bytes = ValueInput.bytes(value);
     String path = keyPath(key, "ttl", ttl);
-    return written(options, key, options.client().send("PUT", path, condition(ifAbsent, revision), bytes));
+    return written(
+        options, key, options.client().send("PUT", path, condition(ifAbsent, revision), bytes));
   }
 
   /** The headers of a write that needs an absent key, a revision, or neither. */
@@ -126,10 +129,14 @@ public interface KeyCommands {
     options.print(
         terminal(),
         Json.object(
-            "key", key,
-            "created", created,
-            "revision", written.revision(),
-            "group", written.group()),
+            "key",
+            key,
+            "created",
+            created,
+            "revision",
+            written.revision(),
+            "group",
+            written.group()),
         (created ? "created" : "replaced") + ", revision " + written.revision());
     return ExitCode.DONE;
   }
@@ -150,7 +157,8 @@ public interface KeyCommands {
           @Nullable String revision,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     Map<String, String> condition = condition(false, revision);
-    Response answer = options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY).orFail(key);
+    Response answer =
+        options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY).orFail(key);
     options.print(
         terminal(), Json.object("key", key, "deleted", true, "group", answer.group()), "deleted");
     return ExitCode.DONE;
@@ -260,7 +268,8 @@ public interface KeyCommands {
     byte[] value = ValueInput.bytes(third == null ? second : third);
     HttpApi api = options.client();
     String revision = absent ? null : revisionWithValue(api, key, second);
-    Response response = api.send("PUT", keyPath(key, "ttl", ttl), condition(absent, revision), value);
+    Response response =
+        api.send("PUT", keyPath(key, "ttl", ttl), condition(absent, revision), value);
     if (response.status() == 412) {
       throw differs(
           key,
@@ -281,7 +290,8 @@ public interface KeyCommands {
           "There is no key " + key + ".", "To create it: flotilla cas --absent KEY NEW");
     }
     if (!Arrays.equals(seen.orFail(key).body(), expected.getBytes(StandardCharsets.UTF_8))) {
-      throw differs(key, "The value of " + key + " is another one (revision " + seen.revision() + ")");
+      throw differs(
+          key, "The value of " + key + " is another one (revision " + seen.revision() + ")");
     }
     return seen.revision();
   }

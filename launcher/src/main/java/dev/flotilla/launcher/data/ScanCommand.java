@@ -99,7 +99,8 @@ public final class ScanCommand implements Callable<Integer> {
       int wanted = (int) Math.min(PAGE - 1, limit - printed) + 1;
       String query =
           HttpApi.query(
-              "prefix", prefix, "start", from, "end", to, "values", values, "limit", wanted, "cursor", cursor);
+              "prefix", prefix, "start", from, "end", to, "values", values, "limit", wanted,
+              "cursor", cursor);
       JsonNode page = api.get("/v1/kv" + query);
       if (!page.path("keys").isArray()) {
         throw CommandFailure.failed(

@@ -20,7 +20,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /** The steps of the tour. Each shows the command that does the same. */
 final class DemoTour {
@@ -45,8 +44,7 @@ final class DemoTour {
     this.directory = directory;
     this.config = ClusterYaml.read(new DataDirectory(directory).configFile(), Overrides.none());
     this.client =
-        new HttpApi(
-            ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
+        new HttpApi(ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
   }
 
   /**

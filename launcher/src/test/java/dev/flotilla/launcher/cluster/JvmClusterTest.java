@@ -68,8 +68,7 @@ class JvmClusterTest {
     try {
       awaitReady(config);
       for (int i = 0; i < 50; i++) {
-        assertThat(client(config).read("key-" + i).body())
-            .isEqualTo(bytes("value-" + i));
+        assertThat(client(config).read("key-" + i).body()).isEqualTo(bytes("value-" + i));
       }
       assertThat(etcd(config, "range", "{\"key\":\"Z3JlZXRpbmc=\"}"))
           .contains("\"value\":\"aGVsbG8=\"");

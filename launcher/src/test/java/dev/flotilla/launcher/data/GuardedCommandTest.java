@@ -77,7 +77,9 @@ class GuardedCommandTest {
   /** Holds something in a process of its own. */
   static final class Holder {
     public static void main(String[] command) throws InterruptedException {
-      System.exit(new GuardedCommand(List.of(command)).run(1, new CompletableFuture<>(), StopSignals.install()));
+      System.exit(
+          new GuardedCommand(List.of(command))
+              .run(1, new CompletableFuture<>(), StopSignals.install()));
     }
   }
 
