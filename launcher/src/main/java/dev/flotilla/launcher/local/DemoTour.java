@@ -13,14 +13,13 @@ import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ClusterYaml;
 import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.data.KvClient;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /** The steps of the tour. Each shows the command that does the same. */
 final class DemoTour {
@@ -34,7 +33,7 @@ final class DemoTour {
   private final Terminal terminal;
   private final Path directory;
   private final ClusterConfig config;
-  private final KvClient client;
+  private final HttpApi client;
   private int step;
 
   /**
@@ -45,8 +44,7 @@ final class DemoTour {
     this.directory = directory;
     this.config = ClusterYaml.read(new DataDirectory(directory).configFile(), Overrides.none());
     this.client =
-        new KvClient(
-            ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
+        new HttpApi(ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
   }
 
   /**
@@ -87,7 +85,7 @@ final class DemoTour {
     for (int i = 0; i < KEYS; i++) {
       put("demo/" + i, "value " + i);
     }
-    KvClient.Answer written = put(KEY, "hello");
+    HttpApi.Response written = put(KEY, "hello");
     long writeMillis = millisSince(startNanos);
     String group = written.group();
     terminal.line(
@@ -106,10 +104,10 @@ final class DemoTour {
     table();
 
     step("Nothing is lost", "flotilla get " + KEY);
-    terminal.line(text(client.get(KEY, "")));
+    terminal.line(text(client.read(KEY)));
     int found = 0;
     for (int i = 0; i < KEYS; i++) {
-      found += text(client.get("demo/" + i, "")).equals("value " + i) ? 1 : 0;
+      found += text(client.read("demo/" + i)).equals("value " + i) ? 1 : 0;
     }
     terminal.line(found + " of " + KEYS + " other keys hold what was written.");
     if (found != KEYS) {
@@ -176,11 +174,11 @@ final class DemoTour {
     terminal.line(new ClusterTable(config, fetchView(), false).text(terminal, ""));
   }
 
-  private KvClient.Answer put(String key, String value) {
-    return client.put(key, value.getBytes(StandardCharsets.UTF_8), "", Map.of());
+  private HttpApi.Response put(String key, String value) {
+    return client.write(key, value.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static String text(KvClient.Answer answer) {
+  private static String text(HttpApi.Response answer) {
     return new String(answer.body(), StandardCharsets.UTF_8);
   }
 
