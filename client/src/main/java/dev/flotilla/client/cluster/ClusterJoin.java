@@ -18,10 +18,12 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Computes one {@link ClusterView}. */
@@ -68,10 +70,15 @@ final class ClusterJoin {
         .flatMap(group -> group.members().stream())
         .forEach(member -> idsByAddress.put(member.address(), member.node()));
     answers.values().stream()
-        .filter(NodeAnswer.Answered.class::isInstance)
-        .flatMap(answer -> ((NodeAnswer.Answered) answer).status().getReplicasList().stream())
-        .flatMap(replica -> replica.getMembersList().stream())
+        .flatMap(ClusterJoin::membersNamedBy)
         .forEach(member -> idsByAddress.put(member.getAddress(), member.getNode()));
+  }
+
+  /** The members of all groups that the answering node hosts. */
+  static Stream<MemberStatus> membersNamedBy(NodeAnswer answer) {
+    return answer instanceof NodeAnswer.Answered(NodeStatus status)
+        ? status.getReplicasList().stream().flatMap(replica -> replica.getMembersList().stream())
+        : Stream.empty();
   }
 
   private Node answering(String address, NodeStatus status) {
@@ -84,26 +91,20 @@ final class ClusterJoin {
   private void addSilent(String address, String reason) {
     int id = idsByAddress.getOrDefault(address, 0);
     if (id == 0) {
-      unidentified.add(
-          new Node(0, address, address, false, atMillis, reason, NodeStatus.getDefaultInstance()));
+      unidentified.add(neverSeen(0, address, address, reason));
     } else {
       nodes.putIfAbsent(id, silent(id, address, reason));
     }
   }
 
   private Node silent(int id, String address, String reason) {
-    Node last = before.node(id).orElse(null);
-    return last == null
-        ? new Node(
-            id, names.apply(id), address, false, atMillis, reason, NodeStatus.getDefaultInstance())
-        : new Node(
-            id,
-            last.name(),
-            address,
-            false,
-            last.answers() ? atMillis : last.sinceMillis(),
-            reason,
-            last.status());
+    Node last = before.node(id).orElseGet(() -> neverSeen(id, names.apply(id), address, reason));
+    long since = last.answers() ? atMillis : last.sinceMillis();
+    return new Node(id, last.name(), address, false, since, reason, last.status());
+  }
+
+  private Node neverSeen(int id, String name, String address, String reason) {
+    return new Node(id, name, address, false, atMillis, reason, NodeStatus.getDefaultInstance());
   }
 
   ClusterView view() {
@@ -144,22 +145,23 @@ final class ClusterJoin {
           .filter(replica -> replica.getGroup() == id)
           .forEach(replica -> hosted.put(node.id(), new Hosted(node, replica)));
     }
-    GroupView expected = known.get(id);
     Hosted best = hosted.values().stream().max(Hosted.BY_RECENCY).orElse(null);
     Hosted leader = best != null && best.leads() ? best : null;
+    ReplicaStatus newest = best == null ? ReplicaStatus.getDefaultInstance() : best.replica();
+    GroupView expected =
+        known.getOrDefault(id, new GroupView(id, newest.getGroupName(), GroupKind.KV, List.of()));
+    boolean hasMembership = newest.getMembersCount() > 0;
     List<Member> members = new ArrayList<>();
-    for (MemberStatus member : membership(expected, best)) {
-      Hosted replica = hosted.remove(member.getNode());
-      if (replica == null) {
-        Node node = nodes.get(member.getNode());
-        replica =
-            new Hosted(
-                node != null
-                    ? node
-                    : silent(member.getNode(), member.getAddress(), "its address is not known"),
-                ReplicaStatus.getDefaultInstance());
+    Member leading = null;
+    long term = expected.term();
+    for (MemberStatus listed : hasMembership ? newest.getMembersList() : membership(expected)) {
+      Hosted replica =
+          Objects.requireNonNullElseGet(hosted.remove(listed.getNode()), () -> absent(listed));
+      members.add(member(replica, state(replica), listed.getVoter(), listed.getLeaving(), leader));
+      term = Math.max(term, replica.replica().getTerm());
+      if (replica.equals(leader)) {
+        leading = members.getLast();
       }
-      members.add(member(replica, state(replica), member.getVoter(), member.getLeaving(), leader));
     }
     List<Member> others = new ArrayList<>();
     for (Hosted other : hosted.values()) {
@@ -167,30 +169,29 @@ final class ClusterJoin {
       State state = state(other);
       others.add(member(other, state.isActive() ? State.REMOVED : state, false, false, leader));
     }
-    long term =
-        Math.max(
-            expected == null ? 0 : expected.term(),
-            members.stream().mapToLong(member -> member.replica().getTerm()).max().orElse(0));
+    boolean changing = hasMembership && !newest.getMembershipSettled();
     Group group =
         new Group(
             id,
-            expected != null ? expected.name() : best == null ? "" : best.replica().getGroupName(),
-            expected == null ? GroupKind.KV : expected.kind(),
-            expected == null ? 0 : expected.slots(),
-            leader == null
-                ? null
-                : members.stream()
-                    .filter(member -> member.node().equals(leader.node()))
-                    .findFirst()
-                    .orElse(null),
+            expected.name(),
+            expected.kind(),
+            expected.slots(),
+            leading,
             term,
             atMillis,
-            best != null
-                && best.replica().getMembersCount() > 0
-                && !best.replica().getMembershipSettled(),
+            changing,
             members,
             others);
     return group.since(since(group));
+  }
+
+  /** A member whose node has reported no replica of the group. */
+  private Hosted absent(MemberStatus member) {
+    Node node = nodes.get(member.getNode());
+    if (node == null) {
+      node = silent(member.getNode(), member.getAddress(), "its address is not known");
+    }
+    return new Hosted(node, ReplicaStatus.getDefaultInstance());
   }
 
   /** When the group last became available or unavailable for writes. */
@@ -217,20 +218,15 @@ final class ClusterJoin {
     return sinceContact == null ? member.node().status().getUptimeMillis() : sinceContact;
   }
 
-  private static List<MemberStatus> membership(@Nullable GroupView known, @Nullable Hosted best) {
-    if (best != null && best.replica().getMembersCount() > 0) {
-      return best.replica().getMembersList();
-    }
-    return known == null
-        ? List.of()
-        : known.members().stream()
-            .map(member ->
-                MemberStatus.newBuilder()
-                    .setNode(member.node())
-                    .setAddress(member.address())
-                    .setVoter(member.voter())
-                    .build())
-            .toList();
+  private static List<MemberStatus> membership(GroupView known) {
+    return known.members().stream()
+        .map(member ->
+            MemberStatus.newBuilder()
+                .setNode(member.node())
+                .setAddress(member.address())
+                .setVoter(member.voter())
+                .build())
+        .toList();
   }
 
   private static Member member(
@@ -246,20 +242,14 @@ final class ClusterJoin {
       lag = 0L;
       sinceContact = 0L;
     } else {
-      PeerProgress progress = progress(leader.replica(), hosted.node().id());
-      if (progress != null) {
-        lag = Math.max(0, leader.replica().getLastIndex() - progress.getMatchIndex());
-        sinceContact = progress.getSinceContactMillis();
+      for (PeerProgress peer : leader.replica().getPeersList()) {
+        if (peer.getNode() == hosted.node().id()) {
+          lag = Math.max(0, leader.replica().getLastIndex() - peer.getMatchIndex());
+          sinceContact = peer.getSinceContactMillis();
+        }
       }
     }
     return new Member(hosted.node(), state, replica, voter, leaving, lag, sinceContact);
-  }
-
-  private static @Nullable PeerProgress progress(ReplicaStatus leader, int node) {
-    return leader.getPeersList().stream()
-        .filter(peer -> peer.getNode() == node)
-        .findFirst()
-        .orElse(null);
   }
 
   private static State state(Hosted hosted) {
@@ -312,38 +302,33 @@ final class ClusterJoin {
   }
 
   private ClusterEvent reachability(Node node) {
-    return new ClusterEvent(
-        atMillis,
-        node.answers() ? Kind.REACHABLE : Kind.UNREACHABLE,
-        node.answers() ? Severity.INFO : Severity.BAD,
-        null,
-        node.name(),
-        0,
-        node.name() + (node.answers() ? " answers again" : " does not answer"));
+    return node.answers()
+        ? event(node, Kind.REACHABLE, Severity.INFO, " answers again")
+        : event(node, Kind.UNREACHABLE, Severity.BAD, " does not answer");
   }
 
   /** The event for a change in the group's write availability, if any. */
   private Optional<ClusterEvent> availability(Group last, Group now) {
     if (last.hasQuorum() && !now.hasQuorum()) {
       Severity severity = now.isMeta() ? Severity.WARN : Severity.BAD;
-      return Optional.of(
-          event(now, Kind.QUORUM_LOST, severity, " takes no writes: " + now.answeringVoters()));
+      return event(now, Kind.QUORUM_LOST, severity, " takes no writes: " + now.answeringVoters());
     }
     if (last.leader() != null && now.leader() == null) {
-      return Optional.of(event(now, Kind.LEADERLESS, Severity.WARN, " has no leader that answers"));
+      return event(now, Kind.LEADERLESS, Severity.WARN, " has no leader that answers");
     }
+    long seconds = (atMillis - last.sinceMillis()) / 1_000;
     return !last.takesWrites() && now.takesWrites()
-        ? Optional.of(
-            event(
-                now,
-                Kind.AVAILABLE,
-                Severity.INFO,
-                " takes writes again, after " + (atMillis - last.sinceMillis()) / 1_000 + " s"))
+        ? event(now, Kind.AVAILABLE, Severity.INFO, " takes writes again, after " + seconds + " s")
         : Optional.empty();
   }
 
-  private ClusterEvent event(Group group, Kind kind, Severity severity, String text) {
-    return new ClusterEvent(
-        atMillis, kind, severity, group.name(), null, group.term(), group.name() + text);
+  private ClusterEvent event(Node node, Kind kind, Severity severity, String text) {
+    return new ClusterEvent(atMillis, kind, severity, null, node.name(), 0, node.name() + text);
+  }
+
+  private Optional<ClusterEvent> event(Group group, Kind kind, Severity severity, String text) {
+    String name = group.name();
+    return Optional.of(
+        new ClusterEvent(atMillis, kind, severity, name, null, group.term(), name + text));
   }
 }

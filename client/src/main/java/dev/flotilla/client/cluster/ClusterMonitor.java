@@ -1,7 +1,7 @@
 package dev.flotilla.client.cluster;
 
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.proto.admin.v1.NodeEvent;
+import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import io.grpc.Deadline;
@@ -72,75 +72,44 @@ public final class ClusterMonitor {
    */
   public CompletableFuture<ClusterView> fetchView(
       List<GroupView> known, Collection<String> addresses) {
-    Poll poll = new Poll(known);
-    poll.query(
-        Stream.concat(
-            known.stream()
-                .flatMap(group -> group.members().stream())
-                .map(GroupView.Member::address),
-            addresses.stream()));
-    poll.done(); // releases the initial count; completes the view if there was no node to query
-    return poll.view;
+    Stream<String> members =
+        known.stream().flatMap(group -> group.members().stream()).map(GroupView.Member::address);
+    Poll poll = new Poll();
+    return poll.query(Stream.concat(members, addresses.stream()))
+        .thenApply(_ -> {
+          admin.retainOnly(poll.queried);
+          return join(known, poll.answers);
+        });
   }
 
   private final class Poll {
-    final CompletableFuture<ClusterView> view = new CompletableFuture<>();
     private final Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    private final List<GroupView> known;
 
-    // Guarded by this.
-    private final Set<String> queried = new HashSet<>();
-    private final Map<String, NodeAnswer> answers = new LinkedHashMap<>();
-    private int inFlight = 1;
+    // Guarded by this until all queries have completed.
+    final Set<String> queried = new HashSet<>();
+    final Map<String, NodeAnswer> answers = new LinkedHashMap<>();
 
-    Poll(List<GroupView> known) {
-      this.known = known;
+    /** Queries the new addresses, and then those that their answers name. */
+    CompletableFuture<Void> query(Stream<String> addresses) {
+      // All addresses are claimed first, so that the limit cuts off named nodes, not known ones.
+      List<String> claimed = addresses.filter(this::claim).toList();
+      return CompletableFuture.allOf(
+          claimed.stream().map(this::ask).toArray(CompletableFuture<?>[]::new));
     }
 
-    void query(Stream<String> addresses) {
-      List<String> newAddresses;
-      synchronized (this) {
-        newAddresses =
-            addresses
-                .filter(address ->
-                    !address.isEmpty() && queried.size() < MAX_NODES && queried.add(address))
-                .toList();
-        inFlight += newAddresses.size();
-      }
-      for (String address : newAddresses) {
-        var _ =
-            admin
-                .status(address, request(address), deadline)
-                .thenAccept(answer -> answered(address, answer))
-                .whenComplete((_, failure) -> {
-                  if (failure != null) {
-                    view.completeExceptionally(failure); // a bug; the caller must not wait forever
-                  }
-                });
-      }
+    private synchronized boolean claim(String address) {
+      return !address.isEmpty() && queried.size() < MAX_NODES && queried.add(address);
     }
 
-    private void answered(String address, NodeAnswer answer) {
-      synchronized (this) {
-        answers.put(address, answer);
-      }
-      if (answer instanceof NodeAnswer.Answered(NodeStatus status)) {
-        query(
-            status.getReplicasList().stream()
-                .flatMap(replica -> replica.getMembersList().stream())
-                .map(member -> member.getAddress()));
-      }
-      done();
-    }
-
-    void done() {
-      synchronized (this) {
-        if (--inFlight > 0) {
-          return;
-        }
-      }
-      admin.retainOnly(queried);
-      view.complete(join(known, answers));
+    private CompletableFuture<Void> ask(String address) {
+      return admin
+          .status(address, request(address), deadline)
+          .thenCompose(answer -> {
+            synchronized (this) {
+              answers.put(address, answer);
+            }
+            return query(ClusterJoin.membersNamedBy(answer).map(MemberStatus::getAddress));
+          });
     }
   }
 
@@ -155,10 +124,8 @@ public final class ClusterMonitor {
     lastEvents.keySet().retainAll(answers.keySet());
     answers.forEach((address, answer) -> {
       if (answer instanceof NodeAnswer.Answered(NodeStatus status)) {
-        status.getEventsList().stream()
-            .mapToLong(NodeEvent::getNumber)
-            .max()
-            .ifPresent(number -> lastEvents.put(address, number));
+        // Events are in ascending order.
+        status.getEventsList().forEach(event -> lastEvents.put(address, event.getNumber()));
       }
     });
     last = new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names).view();

@@ -37,6 +37,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   private static final long RECENT_MILLIS = 5_000;
   private static final int MAX_NAMED = 4;
+  private static final String FREE_SPACE = "free space outside the node's folder";
 
   public Diagnosis {
     findings = List.copyOf(findings);
@@ -79,15 +80,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       view.nodes().forEach(this::examine);
       view.groups().stream().filter(Group::takesWrites).forEach(this::examineMembers);
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
+      Comparator<Finding> worstFirst =
+          Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);
       return new Diagnosis(
-          merged().stream()
-              .sorted(
-                  Comparator.comparing(Finding::severity)
-                      .reversed()
-                      .thenComparing(Finding::runbook))
-              .toList(),
-          share,
-          conclusion(unavailable, share));
+          merged().stream().sorted(worstFirst).toList(), share, conclusion(unavailable, share));
     }
 
     private static boolean isWritable(Group group) {
@@ -131,12 +127,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             List.of("flotilla members " + group.name()),
             Runbook.NO_LEADER_SEEN);
       } else if (leader.node().status().getDiskFull()) {
-        add(
-            group,
-            "the disk of its leader " + leader.node().name() + " is full",
-            "free space outside the node's folder",
-            List.of(),
-            Runbook.DISK_FULL);
+        String cause = "the disk of its leader " + leader.node().name() + " is full";
+        add(group, cause, FREE_SPACE, List.of(), Runbook.DISK_FULL);
       } else {
         String reason = leader.replica().getOutOfService();
         add(
@@ -202,12 +194,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .map(Group::leader)
               .anyMatch(leader -> leader != null && leader.node().equals(node));
       if (node.status().getDiskFull() && !leads) {
-        add(
-            node,
-            List.of(),
-            "its disk is full",
-            "free space outside the node's folder",
-            Runbook.DISK_FULL);
+        add(node, List.of(), "its disk is full", FREE_SPACE, Runbook.DISK_FULL);
       }
       if (node.status().getFsyncP99Micros() > SLOW_FSYNC_MICROS) {
         add(

@@ -16,12 +16,12 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -42,50 +42,27 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   @Override
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
-    CompletableFuture<NodeAnswer> answer = new CompletableFuture<>();
-    call(
-        address,
-        deadline,
-        (AdminStub stub, LastMessage<NodeStatus> reply) -> stub.status(request, reply),
-        _ -> {},
-        (status, end) ->
-            answer.complete(
-                status != null
-                    ? new NodeAnswer.Answered(status)
-                    : new NodeAnswer.Unreachable(reason(end))));
-    return answer;
-  }
-
-  private static String reason(Status end) {
-    return switch (end.getCode()) {
-      case UNAVAILABLE -> "down";
-      case INVALID_ARGUMENT -> String.valueOf(end.getDescription());
-      default -> "does not answer";
-    };
+    return call(
+            address, deadline, new Call<NodeStatus>(), (stub, call) -> stub.status(request, call))
+        .thenApply(call ->
+            call.last != null
+                ? new NodeAnswer.Answered(call.last)
+                : new NodeAnswer.Unreachable(call.problem()));
   }
 
   @Override
   public CompletableFuture<Optional<TransferLeadershipReply>> transferLeadership(
       String address, TransferLeadershipRequest request, Deadline deadline) {
-    CompletableFuture<Optional<TransferLeadershipReply>> answer = new CompletableFuture<>();
-    call(
-        address,
-        deadline,
-        (AdminStub stub, LastMessage<TransferLeadershipReply> reply) ->
-            stub.transferLeadership(request, reply),
-        _ -> {},
-        (reply, end) ->
-            answer.complete(
-                isDenied(end)
-                    ? Optional.of(
-                        TransferLeadershipReply.newBuilder()
-                            .addTransfers(
-                                TransferLeadershipReply.Transfer.newBuilder()
-                                    .setGroup(request.getGroup())
-                                    .setMessage(String.valueOf(end.getDescription())))
-                            .build())
-                    : Optional.ofNullable(reply)));
-    return answer;
+    Call<TransferLeadershipReply> transfer = new Call<>();
+    return call(address, deadline, transfer, (stub, call) -> stub.transferLeadership(request, call))
+        .thenApply(call -> {
+          if (!call.isDenied()) {
+            return Optional.ofNullable(call.last);
+          }
+          TransferLeadershipReply.Builder denial = TransferLeadershipReply.newBuilder();
+          denial.addTransfersBuilder().setGroup(request.getGroup()).setMessage(call.description());
+          return Optional.of(denial.build());
+        });
   }
 
   @Override
@@ -94,28 +71,23 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
       ChangeMembersRequest request,
       Deadline deadline,
       Consumer<ChangeMembersProgress> onStep) {
-    CompletableFuture<Optional<ChangeMembersProgress>> answer = new CompletableFuture<>();
-    call(
-        address,
-        deadline,
-        (AdminStub stub, LastMessage<ChangeMembersProgress> reply) ->
-            stub.changeMembers(request, reply),
-        onStep,
-        (last, end) -> {
-          if (end.getCode() == Status.Code.INVALID_ARGUMENT) {
-            answer.completeExceptionally(new IllegalArgumentException(end.getDescription()));
-          } else if (isDenied(end)) {
-            answer.complete(
-                Optional.of(
-                    ChangeMembersProgress.newBuilder()
-                        .setStage(ChangeStage.CHANGE_STAGE_NOT_APPLIED)
-                        .setMessage(String.valueOf(end.getDescription()))
-                        .build()));
-          } else {
-            answer.complete(Optional.ofNullable(last));
+    return call(
+            address,
+            deadline,
+            new Call<>(onStep),
+            (stub, call) -> stub.changeMembers(request, call))
+        .thenApply(call -> {
+          if (call.status.getCode() == Status.Code.INVALID_ARGUMENT) {
+            throw new IllegalArgumentException(call.description());
           }
+          return call.isDenied()
+              ? Optional.of(
+                  ChangeMembersProgress.newBuilder()
+                      .setStage(ChangeStage.CHANGE_STAGE_NOT_APPLIED)
+                      .setMessage(call.description())
+                      .build())
+              : Optional.ofNullable(call.last);
         });
-    return answer;
   }
 
   /**
@@ -124,74 +96,51 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
    * @return why it refused; empty when it accepted, or has its groups already
    */
   public CompletableFuture<Optional<String>> bootstrap(String address, Deadline deadline) {
-    CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
-    call(
-        address,
-        deadline,
-        (AdminStub stub, LastMessage<BootstrapReply> reply) ->
-            stub.bootstrap(BootstrapRequest.getDefaultInstance(), reply),
-        _ -> {},
-        (reply, end) ->
-            answer.complete(
-                reply != null
-                    ? Optional.empty()
-                    : Optional.of(
-                        isDenied(end) ? String.valueOf(end.getDescription()) : reason(end))));
-    return answer;
-  }
-
-  private static boolean isDenied(Status end) {
-    return end.getCode() == Status.Code.PERMISSION_DENIED;
-  }
-
-  /**
-   * @param onStep called with every message but the last
-   * @param onEnd called once, with the last message or null
-   */
-  private <T> void call(
-      String address,
-      Deadline deadline,
-      BiConsumer<AdminStub, LastMessage<T>> method,
-      Consumer<T> onStep,
-      BiConsumer<@Nullable T, Status> onEnd) {
-    ManagedChannel channel;
-    try {
-      channel = channel(address);
-    } catch (IllegalArgumentException e) {
-      onEnd.accept(null, Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
-      return;
-    }
-    if (channel == null) {
-      onEnd.accept(null, Status.CANCELLED);
-      return;
-    }
-    // Reconnects at once instead of after gRPC's exponential back-off.
-    channel.resetConnectBackoff();
-    method.accept(
-        AdminGrpc.newStub(channel).withDeadline(deadline), new LastMessage<>(onStep, onEnd));
-  }
-
-  /** Null after {@link #close}. */
-  private synchronized @Nullable ManagedChannel channel(String address) {
-    return closed
-        ? null
-        : channels.computeIfAbsent(
+    BootstrapRequest request = BootstrapRequest.getDefaultInstance();
+    return call(
             address,
-            text -> network.channelBuilder(NodeAddress.parse(text), network.nextLoop()).build());
+            deadline,
+            new Call<BootstrapReply>(),
+            (stub, call) -> stub.bootstrap(request, call))
+        .thenApply(call ->
+            call.last != null
+                ? Optional.empty()
+                : Optional.of(call.isDenied() ? call.description() : call.problem()));
+  }
+
+  /** Starts the call. The future completes normally when the call has ended, in whatever way. */
+  private <T> CompletableFuture<Call<T>> call(
+      String address, Deadline deadline, Call<T> call, BiConsumer<AdminStub, Call<T>> method) {
+    try {
+      ManagedChannel channel = channel(address);
+      // Reconnects at once instead of after gRPC's exponential back-off.
+      channel.resetConnectBackoff();
+      method.accept(AdminGrpc.newStub(channel).withDeadline(deadline), call);
+    } catch (StatusException e) {
+      call.onError(e);
+    }
+    return call.ended;
+  }
+
+  private synchronized ManagedChannel channel(String address) throws StatusException {
+    if (closed) {
+      throw Status.CANCELLED.asException();
+    }
+    try {
+      return channels.computeIfAbsent(
+          address,
+          _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
+    } catch (IllegalArgumentException e) {
+      throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException();
+    }
   }
 
   @Override
   public synchronized void retainOnly(Collection<String> addresses) {
-    Set<String> wanted = Set.copyOf(addresses);
-    channels
-        .entrySet()
-        .removeIf(entry -> {
-          boolean unwanted = !wanted.contains(entry.getKey());
-          if (unwanted) {
-            entry.getValue().shutdown();
-          }
-          return unwanted;
-        });
+    Map<String, ManagedChannel> unwanted = new HashMap<>(channels);
+    addresses.forEach(unwanted::remove);
+    channels.keySet().removeAll(unwanted.keySet());
+    unwanted.values().forEach(ManagedChannel::shutdown);
   }
 
   @Override
@@ -201,14 +150,38 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
     channels.clear();
   }
 
-  private static final class LastMessage<T> implements StreamObserver<T> {
-    private final Consumer<T> onStep;
-    private final BiConsumer<@Nullable T, Status> onEnd;
-    private @Nullable T last;
+  /** Keeps the last message of a call, and the status that the call ends with. */
+  private static final class Call<T> implements StreamObserver<T> {
+    final CompletableFuture<Call<T>> ended = new CompletableFuture<>();
+    @Nullable T last;
+    Status status = Status.OK;
 
-    LastMessage(Consumer<T> onStep, BiConsumer<@Nullable T, Status> onEnd) {
+    /** Receives every message but the last. */
+    private final Consumer<T> onStep;
+
+    Call() {
+      this(_ -> {});
+    }
+
+    Call(Consumer<T> onStep) {
       this.onStep = onStep;
-      this.onEnd = onEnd;
+    }
+
+    boolean isDenied() {
+      return status.getCode() == Status.Code.PERMISSION_DENIED;
+    }
+
+    String description() {
+      return String.valueOf(status.getDescription());
+    }
+
+    /** Why there is no message, in a few words. */
+    String problem() {
+      return switch (status.getCode()) {
+        case UNAVAILABLE -> "down";
+        case INVALID_ARGUMENT -> description();
+        default -> "does not answer";
+      };
     }
 
     @Override
@@ -221,12 +194,13 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
 
     @Override
     public void onError(Throwable failure) {
-      onEnd.accept(last, Status.fromThrowable(failure));
+      status = Status.fromThrowable(failure);
+      onCompleted();
     }
 
     @Override
     public void onCompleted() {
-      onEnd.accept(last, Status.OK);
+      ended.complete(this);
     }
   }
 }

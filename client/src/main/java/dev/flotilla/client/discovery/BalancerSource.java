@@ -9,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /**
  * Reads the layout from a balancer over HTTP.
@@ -27,24 +28,28 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray())
         .handle((response, failure) -> {
           if (failure != null) {
-            Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-            return failed(
-                DiscoveryException.isRefusedConnection(failure)
-                    ? "nothing listens there"
-                    : cause instanceof HttpTimeoutException
-                        ? "no answer in time"
-                        : "this is not a Flotilla balancer");
+            throw failed(reason(failure));
           }
-          boolean ours =
-              response.statusCode() == 200
-                  && response
-                      .headers()
-                      .firstValue("Content-Type")
-                      .filter(CONTENT_TYPE::equals)
-                      .isPresent();
-          return ours ? read(response.body()) : failed(reason(response.statusCode()));
-        })
-        .thenCompose(answer -> answer);
+          String type = response.headers().firstValue("Content-Type").orElse("");
+          if (response.statusCode() != 200 || !type.equals(CONTENT_TYPE)) {
+            throw failed(reason(response.statusCode()));
+          }
+          try {
+            return ClusterLayout.parseFrom(response.body());
+          } catch (InvalidProtocolBufferException e) {
+            throw failed("its answer cannot be read");
+          }
+        });
+  }
+
+  private static String reason(Throwable failure) {
+    if (DiscoveryException.isRefusedConnection(failure)) {
+      return "nothing listens there";
+    }
+    Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+    return cause instanceof HttpTimeoutException
+        ? "no answer in time"
+        : "this is not a Flotilla balancer";
   }
 
   private static String reason(int status) {
@@ -57,16 +62,8 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     return reason + " (HTTP " + status + ")";
   }
 
-  private static CompletableFuture<ClusterLayout> read(byte[] body) {
-    try {
-      return CompletableFuture.completedFuture(ClusterLayout.parseFrom(body));
-    } catch (InvalidProtocolBufferException e) {
-      return failed("its answer cannot be read");
-    }
-  }
-
-  private static CompletableFuture<ClusterLayout> failed(String reason) {
-    return CompletableFuture.failedFuture(new DiscoveryException(reason));
+  private static CompletionException failed(String reason) {
+    return new CompletionException(new DiscoveryException(reason));
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.flotilla.client.discovery;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -60,26 +61,25 @@ public final class Discovery {
 
   private void queryAll() {
     long leftNanos = Math.max(1, deadlineNanos - environment.ticker().nanoTime());
-    Duration askTimeout = Duration.ofNanos(Math.min(leftNanos, ASK_TIMEOUT_NANOS));
-    List<CompletableFuture<Void>> queries =
-        IntStream.range(0, sources.size())
-            .mapToObj(i ->
-                sources
-                    .get(i)
-                    .ask(askTimeout)
-                    .thenAccept(layout -> onLayout(sources.get(i), layout))
-                    .exceptionally(failure -> {
-                      Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-                      // The last attempt may be too short for an answer; its timeout must not hide
-                      // the real reason.
-                      if (leftNanos >= ASK_TIMEOUT_NANOS || failures.get(i) == null) {
-                        failures.set(i, sources.get(i) + ": " + cause.getMessage());
-                      }
-                      return null;
-                    }))
-            .toList();
-    CompletableFuture.allOf(queries.toArray(new CompletableFuture<?>[0]))
-        .thenRun(this::retryOrFail);
+    CompletableFuture<?>[] queries = new CompletableFuture<?>[sources.size()];
+    Arrays.setAll(queries, i -> query(i, leftNanos));
+    CompletableFuture.allOf(queries).thenRun(this::retryOrFail);
+  }
+
+  private CompletableFuture<Void> query(int i, long leftNanos) {
+    LayoutSource source = sources.get(i);
+    return source
+        .ask(Duration.ofNanos(Math.min(leftNanos, ASK_TIMEOUT_NANOS)))
+        .thenAccept(layout -> onLayout(source, layout))
+        .exceptionally(failure -> {
+          Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+          // The last attempt may be too short for an answer; its timeout must not hide the real
+          // reason.
+          if (leftNanos >= ASK_TIMEOUT_NANOS || failures.get(i) == null) {
+            failures.set(i, source + ": " + cause.getMessage());
+          }
+          return null;
+        });
   }
 
   private void onLayout(LayoutSource source, ClusterLayout layout) {

@@ -1,6 +1,7 @@
 package dev.flotilla.client.meta;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import dev.flotilla.client.discovery.Layout;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.Router;
@@ -51,7 +52,7 @@ public final class MetaLayout {
           MetaCopy.Entry entry =
               found.orElseThrow(
                   () -> new MetaException(false, "the cluster is not initialised yet"));
-          GroupLayout before = groupOf(entry);
+          GroupLayout before = parse(GroupLayout.parser(), key, entry);
           // The same membership is written again when nodes have moved to other addresses.
           if (members.equals(before.getMembers()) || isOlder(members, before.getMembers())) {
             return CompletableFuture.completedFuture(null);
@@ -84,33 +85,23 @@ public final class MetaLayout {
 
   private static void apply(MetaCopy copy, Router router) {
     copy.entries()
-        .tailMap(GROUPS)
         .forEach((key, entry) -> {
+          // In key order, so the router knows the groups' members before their slots.
           if (key.startsWith(GROUPS)) {
-            GroupLayout group = groupOf(entry);
+            GroupLayout group = parse(GroupLayout.parser(), key, entry);
             router.learn(group.getId(), group.getMembers());
+          } else if (key.equals(SLOTS)) {
+            ClusterLayout layout = parse(ClusterLayout.parser(), key, entry);
+            router.learn(SlotTable.ofOwners(layout.getSlotOwnersList(), layout.getEpoch()));
           }
         });
-    MetaCopy.Entry slots = copy.entries().get(SLOTS);
-    if (slots != null) {
-      router.learn(slotsOf(slots));
-    }
   }
 
-  private static SlotTable slotsOf(MetaCopy.Entry entry) {
+  private static <M> M parse(Parser<M> parser, String key, MetaCopy.Entry entry) {
     try {
-      ClusterLayout layout = ClusterLayout.parseFrom(entry.value());
-      return SlotTable.ofOwners(layout.getSlotOwnersList(), layout.getEpoch());
+      return parser.parseFrom(entry.value());
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException(SLOTS + " cannot be read", e);
-    }
-  }
-
-  private static GroupLayout groupOf(MetaCopy.Entry entry) {
-    try {
-      return GroupLayout.parseFrom(entry.value());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a group in " + GROUPS + " cannot be read", e);
+      throw new IllegalStateException(key + " cannot be read", e);
     }
   }
 }
