@@ -1,22 +1,15 @@
 package dev.flotilla.tls;
 
-import io.grpc.util.CertificateUtils;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
-import java.security.cert.CRL;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 
 /**
@@ -33,43 +26,13 @@ record CertificateSet(
    * @throws IOException naming the file and what is wrong with it
    */
   static CertificateSet read(CertificateFiles files) throws IOException {
-    List<X509Certificate> authorities = certificates(files.authorities());
-    List<X509Certificate> chain = certificates(files.certificate());
-    PrivateKey key = key(files.key());
+    List<X509Certificate> authorities = Pem.certificates(files.authorities());
+    List<X509Certificate> chain = Pem.certificates(files.certificate());
+    PrivateKey key = Pem.key(files.key());
     if (!keyMatches(key, chain.getFirst())) {
       throw new IOException(files.key() + " is not the key of " + files.certificate());
     }
     return new CertificateSet(authorities, chain, key, revoked(files.revoked(), authorities));
-  }
-
-  private static List<X509Certificate> certificates(Path file) throws IOException {
-    try {
-      List<X509Certificate> found =
-          List.of(CertificateUtils.getX509Certificates(new ByteArrayInputStream(bytes(file))));
-      if (!found.isEmpty()) {
-        return found;
-      }
-    } catch (GeneralSecurityException e) {
-      throw new IOException(file + ": expected certificates in PEM: " + e.getMessage(), e);
-    }
-    throw new IOException(file + ": expected certificates in PEM, found none");
-  }
-
-  private static PrivateKey key(Path file) throws IOException {
-    try {
-      return CertificateUtils.getPrivateKey(new ByteArrayInputStream(bytes(file)));
-    } catch (GeneralSecurityException | RuntimeException e) {
-      throw new IOException(
-          file + ": expected a key in PEM, as PKCS #8 without a password (BEGIN PRIVATE KEY)", e);
-    }
-  }
-
-  private static byte[] bytes(Path file) throws IOException {
-    try {
-      return Files.readAllBytes(file);
-    } catch (NoSuchFileException e) {
-      throw new IOException(file + ": there is no such file", e);
-    }
   }
 
   private static boolean keyMatches(PrivateKey key, X509Certificate certificate) {
@@ -93,26 +56,17 @@ record CertificateSet(
     if (Files.notExists(file)) {
       return List.of();
     }
-    List<X509CRL> lists = new ArrayList<>();
-    try {
-      Collection<? extends CRL> found =
-          CertificateFactory.getInstance("X.509")
-              .generateCRLs(new ByteArrayInputStream(bytes(file)));
-      if (found.isEmpty()) {
-        // E.g. truncated by a full disk. Accepting it would make revoked certificates valid.
-        throw new IOException(file + ": expected revocation lists in PEM, found none");
+    List<X509CRL> found = Pem.revocationLists(file);
+    if (found.isEmpty()) {
+      // E.g. truncated by a full disk. Accepting it would make revoked certificates valid.
+      throw new IOException(file + ": expected revocation lists in PEM, found none");
+    }
+    // Lists of authorities that are no longer trusted do not matter.
+    List<X509CRL> lists = found.stream().filter(list -> isIssuedByAny(authorities, list)).toList();
+    for (X509CRL list : lists) {
+      if (authorities.stream().noneMatch(authority -> signed(authority, list))) {
+        throw new IOException(file + ": a list has a wrong signature");
       }
-      for (CRL list : found) {
-        // Lists of authorities that are no longer trusted do not matter.
-        if (list instanceof X509CRL readable && isIssuedByAny(authorities, readable)) {
-          if (authorities.stream().noneMatch(authority -> signed(authority, readable))) {
-            throw new IOException(file + ": a list has a wrong signature");
-          }
-          lists.add(readable);
-        }
-      }
-    } catch (GeneralSecurityException e) {
-      throw new IOException(file + ": expected revocation lists in PEM: " + e.getMessage(), e);
     }
     return lists;
   }

@@ -20,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -237,41 +238,32 @@ public final class CertCommand implements Runnable {
     Instant now = Instant.now();
     Table table = new Table("FILE", "WHO", ">DAYS LEFT", "STATE", "ADDRESSES");
     List<Map<String, @Nullable Object>> documents = new ArrayList<>();
-    for (X509Certificate authority : target.certificates.authorities()) {
-      add(table, documents, CertificateFolder.CA, authority, false, now);
-    }
-    for (Map.Entry<String, X509Certificate> entry : target.certificates.issued().entrySet()) {
-      boolean revoked = target.certificates.isRevoked(entry.getValue());
-      add(table, documents, entry.getKey(), entry.getValue(), revoked, now);
+    List<Map.Entry<String, X509Certificate>> all = new ArrayList<>();
+    target.certificates.authorities().forEach(ca -> all.add(Map.entry(CertificateFolder.CA, ca)));
+    all.addAll(target.certificates.issued().entrySet());
+    for (Map.Entry<String, X509Certificate> entry : all) {
+      X509Certificate certificate = entry.getValue();
+      Instant expires = certificate.getNotAfter().toInstant();
+      String who =
+          CertificateIdentity.of(certificate).stream()
+              .map(CertificateIdentity::toString)
+              .findFirst()
+              .orElse(certificate.getSubjectX500Principal().getName());
+      boolean revoked = target.certificates.isRevoked(certificate);
+      String state = revoked ? "revoked" : expires.isBefore(now) ? "expired" : "valid";
+      Set<String> addresses = addresses(certificate);
+      long days = Duration.between(now, expires).toDays();
+      table.row(entry.getKey(), who, days, state, String.join(" ", addresses));
+      documents.add(
+          Json.object(
+              "file", entry.getKey(),
+              "identity", who,
+              "expires", expires.toString(),
+              "state", state,
+              "addresses", addresses));
     }
     options.print(terminal, Json.object("certificates", documents), table.text(terminal));
     return ExitCode.DONE;
-  }
-
-  private static void add(
-      Table table,
-      List<Map<String, @Nullable Object>> documents,
-      String file,
-      X509Certificate certificate,
-      boolean revoked,
-      Instant now) {
-    Instant expires = certificate.getNotAfter().toInstant();
-    String who =
-        CertificateIdentity.of(certificate).stream()
-            .map(CertificateIdentity::toString)
-            .findFirst()
-            .orElse(certificate.getSubjectX500Principal().getName());
-    String state = revoked ? "revoked" : expires.isBefore(now) ? "expired" : "valid";
-    Set<String> addresses = addresses(certificate);
-    table.row(
-        file, who, Duration.between(now, expires).toDays(), state, String.join(" ", addresses));
-    documents.add(
-        Json.object(
-            "file", file,
-            "identity", who,
-            "expires", expires.toString(),
-            "state", state,
-            "addresses", List.copyOf(addresses)));
   }
 
   @Command(
@@ -294,9 +286,8 @@ public final class CertCommand implements Runnable {
       target.certificates.revoke(file, Instant.now());
       if (target.certificates.hasValidPredecessor(file)) {
         throw CommandFailure.failed(
-            "Revoked, but "
-                + holder
-                + " also had a certificate of the earlier authority, which is still valid.",
+            "Revoked, but %s also had a certificate of the earlier authority, which is still valid."
+                .formatted(holder),
             "Revoke it with: flotilla cert revoke ca");
       }
     }
@@ -312,16 +303,10 @@ public final class CertCommand implements Runnable {
   /** Fails if an earlier CA signed a current certificate: its holder would be locked out. */
   private static void requireAllSignedByCurrentCa(CertificateFolder certificates)
       throws IOException {
-    X509Certificate currentCa = certificates.authorities().getFirst();
-    List<String> earlier =
-        certificates.issued().entrySet().stream()
-            .filter(entry ->
-                !entry
-                    .getValue()
-                    .getIssuerX500Principal()
-                    .equals(currentCa.getSubjectX500Principal()))
-            .map(Map.Entry::getKey)
-            .toList();
+    X500Principal current = certificates.authorities().getFirst().getSubjectX500Principal();
+    Map<String, X509Certificate> issued = certificates.issued();
+    issued.values().removeIf(certificate -> certificate.getIssuerX500Principal().equals(current));
+    Set<String> earlier = issued.keySet();
     if (!earlier.isEmpty()) {
       throw CommandFailure.failed(
           "An earlier authority signed the certificates of " + String.join(", ", earlier) + ".",

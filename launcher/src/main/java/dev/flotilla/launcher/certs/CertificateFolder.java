@@ -3,8 +3,7 @@ package dev.flotilla.launcher.certs;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.node.PrivateDirectory;
 import dev.flotilla.tls.CertificateIdentity;
-import io.grpc.util.CertificateUtils;
-import java.io.ByteArrayInputStream;
+import dev.flotilla.tls.Pem;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.DirectoryStream;
@@ -12,10 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.cert.CRL;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -69,7 +65,7 @@ public final class CertificateFolder {
   }
 
   private X509Certificate certificate(String name) throws IOException {
-    return certificates(folder.resolve(name + CERTIFICATE)).getFirst();
+    return Pem.certificates(folder.resolve(name + CERTIFICATE)).getFirst();
   }
 
   private static boolean isExpired(X509Certificate certificate, Instant at) {
@@ -128,7 +124,7 @@ public final class CertificateFolder {
 
   /** The trusted authorities, the signing one first. */
   public List<X509Certificate> authorities() throws IOException {
-    return certificates(folder.resolve(CA + CERTIFICATE));
+    return Pem.certificates(folder.resolve(CA + CERTIFICATE));
   }
 
   public void forgetEarlierAuthorities() throws IOException {
@@ -139,14 +135,7 @@ public final class CertificateFolder {
    * @throws IOException if the CA key is invalid or missing, as it is on the nodes' machines
    */
   private CertificateAuthority authority() throws IOException {
-    Path file = folder.resolve(CA + KEY);
-    try {
-      PrivateKey key =
-          CertificateUtils.getPrivateKey(new ByteArrayInputStream(Files.readAllBytes(file)));
-      return new CertificateAuthority(authorities().getFirst(), key);
-    } catch (GeneralSecurityException | RuntimeException e) {
-      throw new IOException(file + ": expected a key in PEM", e);
-    }
+    return new CertificateAuthority(authorities().getFirst(), Pem.key(folder.resolve(CA + KEY)));
   }
 
   /**
@@ -180,7 +169,7 @@ public final class CertificateFolder {
         String name = String.valueOf(file.getFileName());
         name = name.substring(0, name.length() - CERTIFICATE.length());
         if (!name.equals(CA)) {
-          found.put(name, certificates(file).getFirst());
+          found.put(name, Pem.certificates(file).getFirst());
         }
       }
     }
@@ -189,7 +178,7 @@ public final class CertificateFolder {
 
   private List<X509Certificate> replaced() throws IOException {
     Path file = folder.resolve(REPLACED);
-    return Files.exists(file) && Files.size(file) > 0 ? certificates(file) : List.of();
+    return Files.exists(file) && Files.size(file) > 0 ? Pem.certificates(file) : List.of();
   }
 
   /** Adds the holder's current and replaced certificates to the CRL. */
@@ -202,12 +191,9 @@ public final class CertificateFolder {
           "the certificate of " + name + " is of an earlier authority; stop trusting that one");
     }
     List<X509Certificate> all = new ArrayList<>(List.of(certificate));
-    for (X509Certificate old : replaced()) {
-      if (old.getIssuerX500Principal().equals(issuer)
-          && CertificateIdentity.of(old).equals(CertificateIdentity.of(certificate))) {
-        all.add(old);
-      }
-    }
+    predecessors(name).stream()
+        .filter(old -> old.getIssuerX500Principal().equals(issuer))
+        .forEach(all::add);
     @Nullable X509CRL before = null;
     List<X509CRL> lists = new ArrayList<>();
     for (X509CRL list : revoked()) {
@@ -223,17 +209,20 @@ public final class CertificateFolder {
 
   /** Whether the holder has a replaced certificate that is unrevoked and from a trusted CA. */
   boolean hasValidPredecessor(String name) throws IOException {
-    X509Certificate present = certificate(name);
     List<X500Principal> trusted =
         authorities().stream().map(X509Certificate::getSubjectX500Principal).toList();
-    for (X509Certificate old : replaced()) {
-      if (CertificateIdentity.of(old).equals(CertificateIdentity.of(present))
-          && trusted.contains(old.getIssuerX500Principal())
-          && !isRevoked(old)) {
+    for (X509Certificate old : predecessors(name)) {
+      if (trusted.contains(old.getIssuerX500Principal()) && !isRevoked(old)) {
         return true;
       }
     }
     return false;
+  }
+
+  /** The holder's replaced certificates. */
+  private List<X509Certificate> predecessors(String name) throws IOException {
+    List<CertificateIdentity> holder = CertificateIdentity.of(certificate(name));
+    return replaced().stream().filter(old -> CertificateIdentity.of(old).equals(holder)).toList();
   }
 
   public boolean isRevoked(X509Certificate certificate) throws IOException {
@@ -242,34 +231,7 @@ public final class CertificateFolder {
 
   private List<X509CRL> revoked() throws IOException {
     Path file = folder.resolve(CA + REVOKED);
-    List<X509CRL> lists = new ArrayList<>();
-    if (Files.exists(file)) {
-      try {
-        for (CRL list :
-            CertificateFactory.getInstance("X.509")
-                .generateCRLs(new ByteArrayInputStream(Files.readAllBytes(file)))) {
-          lists.add((X509CRL) list);
-        }
-      } catch (GeneralSecurityException e) {
-        throw new IOException(file + ": expected revocation lists in PEM", e);
-      }
-    }
-    return lists;
-  }
-
-  private static List<X509Certificate> certificates(Path file) throws IOException {
-    try {
-      List<X509Certificate> found =
-          List.of(
-              CertificateUtils.getX509Certificates(
-                  new ByteArrayInputStream(Files.readAllBytes(file))));
-      if (!found.isEmpty()) {
-        return found;
-      }
-    } catch (GeneralSecurityException e) {
-      throw new IOException(file + ": expected certificates in PEM", e);
-    }
-    throw new IOException(file + ": expected certificates in PEM, found none");
+    return Files.exists(file) ? Pem.revocationLists(file) : List.of();
   }
 
   private void writeKey(String name, PrivateKey key) throws IOException {

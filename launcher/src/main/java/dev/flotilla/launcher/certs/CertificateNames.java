@@ -10,7 +10,6 @@ import dev.flotilla.tls.CertificateIdentity.Role;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -65,9 +64,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   }
 
   private static Optional<Role> role(String text) {
-    return Stream.of(Role.values())
-        .filter(role -> role.name().toLowerCase(Locale.ROOT).equals(text))
-        .findFirst();
+    return Stream.of(Role.values()).filter(role -> role.toString().equals(text)).findFirst();
   }
 
   private static CommandFailure unknown(ClusterConfig config, String name) {

@@ -1,0 +1,59 @@
+package dev.flotilla.tls;
+
+import io.grpc.util.CertificateUtils;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+/** Reads PEM files. An {@link IOException} names the file and what is wrong with it. */
+public final class Pem {
+  private Pem() {}
+
+  /** At least one. */
+  public static List<X509Certificate> certificates(Path file) throws IOException {
+    try {
+      List<X509Certificate> found = List.of(CertificateUtils.getX509Certificates(read(file)));
+      if (!found.isEmpty()) {
+        return found;
+      }
+    } catch (GeneralSecurityException e) {
+      throw new IOException(file + ": expected certificates in PEM: " + e.getMessage(), e);
+    }
+    throw new IOException(file + ": expected certificates in PEM, found none");
+  }
+
+  public static PrivateKey key(Path file) throws IOException {
+    try {
+      return CertificateUtils.getPrivateKey(read(file));
+    } catch (GeneralSecurityException | RuntimeException e) {
+      throw new IOException(
+          file + ": expected a key in PEM, as PKCS #8 without a password (BEGIN PRIVATE KEY)", e);
+    }
+  }
+
+  public static List<X509CRL> revocationLists(Path file) throws IOException {
+    try {
+      return CertificateFactory.getInstance("X.509").generateCRLs(read(file)).stream()
+          .map(X509CRL.class::cast)
+          .toList();
+    } catch (GeneralSecurityException e) {
+      throw new IOException(file + ": expected revocation lists in PEM: " + e.getMessage(), e);
+    }
+  }
+
+  private static ByteArrayInputStream read(Path file) throws IOException {
+    try {
+      return new ByteArrayInputStream(Files.readAllBytes(file));
+    } catch (NoSuchFileException e) {
+      throw new IOException(file + ": there is no such file", e);
+    }
+  }
+}
