@@ -51,10 +51,6 @@ public final class ClusterTable {
     return diagnosis.isServing();
   }
 
-  static List<String> leaderless(ClusterView view) {
-    return view.groups().stream().filter(group -> group.leader() == null).map(Group::name).toList();
-  }
-
   public static Cell role(Terminal terminal, State state) {
     String text = state.name().toLowerCase(Locale.ROOT);
     return switch (state) {
@@ -139,22 +135,24 @@ public final class ClusterTable {
   }
 
   Map<String, @Nullable Object> document() {
-    return Json.object(
-        "nodes", rows().stream().map(this::document).toList(),
-        "groupsWithoutLeader", leaderless(view),
-        "findings", findings(diagnosis));
+    return document("nodes", rows().stream().map(this::document).toList(), view);
   }
 
-  static List<Map<String, @Nullable Object>> findings(Diagnosis diagnosis) {
-    return diagnosis.findings().stream()
-        .map(finding ->
-            Json.object(
-                "severity", finding.severity().text(),
-                "text", finding.text(),
-                "groups", finding.groups(),
-                "commands", finding.commands(),
-                "runbook", finding.runbook().heading()))
-        .toList();
+  /** A document of the given list, followed by what is wrong with the cluster. */
+  static Map<String, @Nullable Object> document(String name, List<?> list, ClusterView view) {
+    List<String> leaderless =
+        view.groups().stream().filter(group -> group.leader() == null).map(Group::name).toList();
+    List<?> findings =
+        view.diagnosis().findings().stream()
+            .map(finding ->
+                Json.object(
+                    "severity", finding.severity().text(),
+                    "text", finding.text(),
+                    "groups", finding.groups(),
+                    "commands", finding.commands(),
+                    "runbook", finding.runbook().heading()))
+            .toList();
+    return Json.object(name, list, "groupsWithoutLeader", leaderless, "findings", findings);
   }
 
   private Map<String, @Nullable Object> document(Row row) {

@@ -78,15 +78,7 @@ public final class InitCommand implements Callable<Integer> {
       boolean isNew = !awaitNodes(config, cluster);
       if (isNew) {
         requireSameClusterFile(config, cluster);
-        Optional<String> elsewhere = groupHeldOnlyByLaterMembers(config, cluster.fetchView());
-        if (elsewhere.isPresent()) {
-          throw refused(
-              "The group %s has data, but its initial members have lost theirs."
-                  .formatted(elsewhere.get()),
-              "Its current members have the data: flotilla members add "
-                  + elsewhere.get()
-                  + " NODE gives it to the others.");
-        }
+        requireNoDataElsewhere(config, cluster.fetchView());
         bootstrap(config, cluster);
       }
       // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,
@@ -124,13 +116,10 @@ public final class InitCommand implements Callable<Integer> {
     List<String> missing = missing(config, last);
     if (!missing.isEmpty()) {
       throw CommandFailure.noQuorum(
-          "Nothing was changed: init needs all nodes running, and there is no answer"
-              + " from "
-              + String.join(", ", missing)
-              + ".",
-          "Start them with: flotilla node NAME"
-              + options.cluster().argument()
-              + "; then try again.");
+          "Nothing was changed: init needs all nodes running, and there is no answer from %s."
+              .formatted(String.join(", ", missing)),
+          "Start them with: flotilla node NAME%s; then try again."
+              .formatted(options.cluster().argument()));
     }
     return false;
   }
@@ -190,6 +179,16 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
+  private static void requireNoDataElsewhere(ClusterConfig config, ClusterView view) {
+    Optional<String> group = groupHeldOnlyByLaterMembers(config, view);
+    if (group.isPresent()) {
+      throw refused(
+          "The group " + group.get() + " has data, but its initial members have lost theirs.",
+          "Its current members have the data: flotilla members add %s NODE gives it to the others."
+              .formatted(group.get()));
+    }
+  }
+
   private static CommandFailure refused(String why, String advice) {
     return CommandFailure.badConfiguration("Nothing was changed: " + why, advice);
   }
@@ -214,15 +213,13 @@ public final class InitCommand implements Callable<Integer> {
         .anyMatch(replica -> replica.getGroup() == group && replica.getMembersCount() > 0);
   }
 
-  private static Set<String> placement(Layout layout) {
+  /** The groups and the ids of their members. Addresses may differ between cluster files. */
+  private static Set<List<Object>> placement(Layout layout) {
     return layout.groups().stream()
-        .map(group ->
-            "%d %s %s %s"
-                .formatted(
-                    group.id(),
-                    group.name(),
-                    group.kind(),
-                    group.members().stream().map(GroupView.Member::node).toList()))
+        .map(group -> {
+          List<Integer> nodes = group.members().stream().map(GroupView.Member::node).toList();
+          return List.<Object>of(group.id(), group.name(), group.kind(), nodes);
+        })
         .collect(Collectors.toSet());
   }
 

@@ -86,11 +86,8 @@ public final class MembersCommand implements Callable<Integer> {
       ClusterView view = cluster.fetchView().only(wanted);
       ClusterConfig config = cluster.config();
       Diagnosis diagnosis = view.diagnosis();
-      Map<String, @Nullable Object> document =
-          Json.object(
-              "groups", view.groups().stream().map(each -> document(config, each)).toList(),
-              "groupsWithoutLeader", ClusterTable.leaderless(view),
-              "findings", ClusterTable.findings(diagnosis));
+      List<?> groups = view.groups().stream().map(each -> document(config, each)).toList();
+      Object document = ClusterTable.document("groups", groups, view);
       options.print(terminal, document, table(config, view.groups()).text(terminal));
       if (!options.json() && !diagnosis.findings().isEmpty()) {
         terminal.line();

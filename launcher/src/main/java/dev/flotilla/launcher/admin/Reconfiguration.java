@@ -79,24 +79,20 @@ final class Reconfiguration implements AutoCloseable {
     String start =
         "flotilla node " + name + " --join " + group.name() + options.cluster().argument();
     if (given == null) {
-      address =
-          config
-              .node(name)
-              .map(ClusterConfig.Node::grpcAddress)
-              .orElseThrow(() ->
-                  CommandFailure.usage(
-                      "The cluster file does not say where " + name + " is.",
-                      "Start it with: %s, or name its gRPC address with --address HOST:PORT."
-                          .formatted(start)));
+      ClusterConfig.Node known = config.node(name).orElse(null);
+      if (known == null) {
+        throw CommandFailure.usage(
+            "The cluster file does not say where " + name + " is.",
+            "Start it with: " + start + ", or name its gRPC address with --address HOST:PORT.");
+      }
+      address = known.grpcAddress();
     } else {
-      address =
-          HostPort.parse(given)
-              .filter(parsed -> !parsed.isWildcard())
-              .map(HostPort::toString)
-              .orElseThrow(() ->
-                  CommandFailure.usage(
-                      "--address: expected host:port of the node's gRPC server, found " + given,
-                      ""));
+      HostPort parsed = HostPort.parse(given).orElse(null);
+      if (parsed == null || parsed.isWildcard()) {
+        throw CommandFailure.usage(
+            "--address: expected host:port of the node's gRPC server, found " + given, "");
+      }
+      address = parsed.toString();
     }
     NodeStatus status = cluster.status(address).orElse(null);
     if (status == null) {
@@ -218,16 +214,13 @@ final class Reconfiguration implements AutoCloseable {
 
   /** Sends the request to the leader. Returns whether the change is complete; false = try again. */
   private boolean sendChange(Member leader, Duration catchUp, Duration left) {
+    Deadline deadline = Deadline.after(left.toNanos(), TimeUnit.NANOSECONDS);
     ChangeMembersProgress last;
     try {
       last =
           cluster
               .admin()
-              .changeMembers(
-                  leader.node().address(),
-                  request(catchUp),
-                  Deadline.after(left.toNanos(), TimeUnit.NANOSECONDS),
-                  this::print)
+              .changeMembers(leader.node().address(), request(catchUp), deadline, this::print)
               .join()
               .orElse(ChangeMembersProgress.getDefaultInstance());
     } catch (CompletionException e) {

@@ -5,7 +5,8 @@ import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.config.ClusterConfig;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -88,7 +89,10 @@ public final class StateComparison {
     if (at.size() > 1) {
       seen.compared.addAll(at.keySet());
       seen.index = index;
-      seen.hash = mostFrequent(at);
+      seen.hash =
+          Collections.max(
+              at.values(),
+              Comparator.comparingInt(each -> Collections.frequency(at.values(), each)));
       at.forEach((replica, found) -> {
         if (!found.equals(seen.hash)) {
           seen.differing.add(replica);
@@ -98,17 +102,6 @@ public final class StateComparison {
     while (seen.hashes.size() > MAX_INDEXES) {
       seen.hashes.pollFirstEntry();
     }
-  }
-
-  private static String mostFrequent(Map<String, String> hashes) {
-    Map<String, Integer> counts = new HashMap<>();
-    String best = "";
-    for (String hash : hashes.values()) {
-      if (counts.merge(hash, 1, Integer::sum) > counts.getOrDefault(best, 0) || best.isEmpty()) {
-        best = hash;
-      }
-    }
-    return best;
   }
 
   /** Whether, in every group, all replicas were compared or one is known to differ. */

@@ -6,7 +6,7 @@ import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.KvClient;
-import dev.flotilla.launcher.node.StatusDocuments;
+import dev.flotilla.launcher.node.StatusJson;
 import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
@@ -98,7 +98,7 @@ public final class StepDownCommand implements Callable<Integer> {
                       "See: flotilla status"));
       List<Transfer> transfers = reply.getTransfersList();
       if (options.json()) {
-        terminal.line(Json.text(new StatusDocuments(config, node).transfers(reply)));
+        terminal.line(Json.text(new StatusJson(config, node).transfers(reply)));
       } else if (transfers.isEmpty()) {
         terminal.line(target + " leads no group; nothing was done");
       } else {

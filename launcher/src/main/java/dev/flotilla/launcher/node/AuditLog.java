@@ -20,7 +20,6 @@ final class AuditLog implements Consumer<NodeEvent> {
   static final String LOGGER = "flotilla.audit";
 
   private static final Logger AUDIT = LoggerFactory.getLogger(LOGGER);
-  private static final String KIND_PREFIX = "EVENT_KIND_";
 
   private final String node;
 
@@ -57,8 +56,7 @@ final class AuditLog implements Consumer<NodeEvent> {
 
   /** As in {@code no-leader}. */
   private static String kind(NodeEvent event) {
-    String name = event.getKind().name();
-    String plain = name.startsWith(KIND_PREFIX) ? name.substring(KIND_PREFIX.length()) : name;
-    return plain.toLowerCase(Locale.ROOT).replace('_', '-');
+    String name = event.getKind().name().replace("EVENT_KIND_", "");
+    return name.toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -28,7 +28,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.ScheduledFuture;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -41,8 +40,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -65,7 +66,7 @@ final class HttpPort implements AutoCloseable {
   static final int MAX_LARGE = 4;
 
   /** Closes every connection eventually, even if the client never reads the response. */
-  private static final long MAX_CONNECTION_SECONDS = 60;
+  private static final Duration MAX_CONNECTION_TIME = Duration.ofSeconds(60);
 
   /**
    * @param path without the query
@@ -82,8 +83,16 @@ final class HttpPort implements AutoCloseable {
    * @param headers added to the standard headers
    */
   record Response(int status, String contentType, String body, Map<String, String> headers) {
-    Response(int status, String contentType, String body) {
-      this(status, contentType, body, Map.of());
+    static Response text(int status, String line) {
+      return new Response(status, "text/plain; charset=utf-8", line + "\n", Map.of());
+    }
+
+    static Response json(int status, Object document) {
+      return new Response(status, "application/json", Json.text(document) + "\n", Map.of());
+    }
+
+    Response with(String header, String value) {
+      return new Response(status, contentType, body, Map.of(header, value));
     }
   }
 
@@ -167,28 +176,26 @@ final class HttpPort implements AutoCloseable {
     }
     waiting.add(connection);
     connection.closeFuture().addListener(closed -> waiting.remove(connection));
-    ScheduledFuture<?> end =
-        connection
-            .eventLoop()
-            .schedule(() -> connection.close(), MAX_CONNECTION_SECONDS, TimeUnit.SECONDS);
-    connection.closeFuture().addListener(closed -> end.cancel(false));
+    closeAfter(connection, MAX_CONNECTION_TIME, () -> true);
     access.encrypt(connection);
     connection.pipeline().addLast(new FirstLine(commands.maxLineBytes(), new Protocols()));
+  }
+
+  private static void closeAfter(Channel connection, Duration delay, BooleanSupplier condition) {
+    Runnable close =
+        () -> {
+          if (condition.getAsBoolean()) {
+            connection.close();
+          }
+        };
+    Future<?> timer = connection.eventLoop().schedule(close, delay.toNanos(), TimeUnit.NANOSECONDS);
+    connection.closeFuture().addListener(closed -> timer.cancel(false));
   }
 
   private final class Protocols implements FirstLine.Listener {
     @Override
     public void http(Channel connection) {
-      connection
-          .eventLoop()
-          .schedule(
-              () -> {
-                if (waiting.contains(connection)) {
-                  connection.close();
-                }
-              },
-              requestTimeout.toNanos(),
-              TimeUnit.NANOSECONDS);
+      closeAfter(connection, requestTimeout, () -> waiting.contains(connection));
       connection
           .pipeline()
           .addLast(
@@ -260,30 +267,25 @@ final class HttpPort implements AutoCloseable {
   }
 
   private final class Connection extends SimpleChannelInboundHandler<FullHttpRequest> {
-    private boolean answering;
-
     @Override
     protected void channelRead0(ChannelHandlerContext context, FullHttpRequest message) {
       Channel connection = context.channel();
-      if (answering || !waiting.remove(connection)) {
+      if (!waiting.remove(connection)) {
         return; // a second request, or closed to make room
       }
-      answering = true;
       if (message.decoderResult().isFailure()) {
-        write(connection, new Response(400, "text/plain", "this is not an HTTP request\n"));
+        write(connection, Response.text(400, "this is not an HTTP request"));
         return;
       }
       try {
         site.check(message);
       } catch (HttpProblem e) {
-        write(connection, new Response(e.status(), "text/plain", e.detail() + "\n"));
+        write(connection, Response.text(e.status(), e.detail()));
         return;
       }
       String[] target = message.uri().split("\\?", 2);
       if (busy >= MAX_BUSY && !isProbe(target[0])) {
-        write(
-            connection,
-            new Response(503, "text/plain", "too many requests\n", Map.of("Retry-After", "1")));
+        write(connection, Response.text(503, "too many requests").with("Retry-After", "1"));
         return;
       }
       Request request =

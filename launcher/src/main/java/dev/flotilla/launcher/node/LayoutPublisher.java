@@ -18,11 +18,13 @@ import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.transport.CurrentMembers;
 import java.io.IOException;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -37,6 +39,8 @@ import org.slf4j.LoggerFactory;
 final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutPublisher.class);
   private static final long ANSWER_SECONDS = 5;
+  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final int self;
   private final Layout layout;
@@ -44,77 +48,55 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
   private final RaftNode node;
   private final MetaStore store;
 
-  private final Backoff backoff =
-      new Backoff(200_000_000L, 30_000_000_000L, new SplittableRandom());
+  /** Runs one attempt at a time, and discards new ones once it is shut down. */
+  private final ScheduledThreadPoolExecutor worker;
 
-  // Guarded by this.
-  private final SequencedSet<Integer> due = new LinkedHashSet<>();
+  /** Groups with an attempt that has not started yet. */
+  private final Set<Integer> due = ConcurrentHashMap.newKeySet();
 
   /**
    * Groups whose members must be published even if they match the cluster file again. Either this
    * node published them before, or they changed under another leader, which may have failed before
    * publishing the last change.
    */
-  private final Set<Integer> changed = new HashSet<>();
+  private final Set<Integer> changed = ConcurrentHashMap.newKeySet();
 
-  private boolean closed;
-
-  private LayoutPublisher(int self, Layout layout, RaftNode node, MetaStore store) {
+  /**
+   * @param layout the cluster file's layout, including the group {@code meta}
+   */
+  LayoutPublisher(int self, Layout layout, RaftNode node, MetaStore store) {
     this.self = self;
     this.layout = layout;
     this.meta = layout.groups().stream().filter(GroupView::isMeta).findFirst().orElseThrow();
     this.node = node;
     this.store = store;
-  }
-
-  /**
-   * @param layout the cluster file's layout, including the group {@code meta}
-   */
-  static LayoutPublisher start(int self, Layout layout, RaftNode node, MetaStore store) {
-    LayoutPublisher publisher = new LayoutPublisher(self, layout, node, store);
-    Thread.ofVirtual().name("n" + self + "-layout").start(publisher::run);
-    return publisher;
+    ThreadFactory threads = Thread.ofVirtual().name("n" + self + "-layout").factory();
+    this.worker = new ScheduledThreadPoolExecutor(1, threads, new DiscardPolicy());
   }
 
   @Override
-  public synchronized void accept(NodeEvent event) {
-    boolean isRelevant =
-        event.getKind() == EventKind.EVENT_KIND_LEADER
-            || event.getKind() == EventKind.EVENT_KIND_MEMBERS;
-    if (isRelevant && event.getLeader() == self && due.add(event.getGroup())) {
-      notifyAll();
-    }
-    if (event.getKind() == EventKind.EVENT_KIND_MEMBERS && event.getLeader() != self) {
+  public void accept(NodeEvent event) {
+    boolean isChange = event.getKind() == EventKind.EVENT_KIND_MEMBERS;
+    if (event.getLeader() == self && (isChange || event.getKind() == EventKind.EVENT_KIND_LEADER)) {
+      schedule(
+          event.getGroup(),
+          0,
+          new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, new SplittableRandom()));
+    } else if (isChange) {
       changed.add(event.getGroup());
     }
   }
 
-  private void run() {
-    try {
-      for (int group = next(); group != 0; group = next()) {
-        if (publish(group)) {
-          backoff.reset();
-        } else {
-          pause(group);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void schedule(int group, long delayNanos, Backoff backoff) {
+    if (due.add(group)) {
+      var _ = worker.schedule(() -> attempt(group, backoff), delayNanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  /** Waits for the next group to publish; returns 0 when closed. */
-  private synchronized int next() throws InterruptedException {
-    while (!closed && due.isEmpty()) {
-      wait();
-    }
-    return closed ? 0 : due.removeFirst();
-  }
-
-  private synchronized void pause(int group) throws InterruptedException {
-    due.add(group);
-    if (!closed) {
-      wait(backoff.nextNanos() / 1_000_000);
+  private void attempt(int group, Backoff backoff) {
+    due.remove(group);
+    if (!publish(group)) {
+      schedule(group, backoff.nextNanos(), backoff);
     }
   }
 
@@ -137,13 +119,11 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
         begin();
       }
       Members members = CurrentMembers.of(self, found.getFirst());
-      if (hasChanged(group) || !matchesClusterFile(group, members)) {
+      if (changed.contains(group) || !matchesClusterFile(group, members)) {
         MetaLayout.change(store, group, members)
             .orTimeout(3 * ANSWER_SECONDS, TimeUnit.SECONDS)
             .join();
-        synchronized (this) {
-          changed.add(group);
-        }
+        changed.add(group);
         LOG.info("event=members-written node=n{} group={}", self, group);
       }
       return true;
@@ -156,10 +136,6 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
           String.valueOf(cause.getMessage()));
       return false;
     }
-  }
-
-  private synchronized boolean hasChanged(int group) {
-    return changed.contains(group);
   }
 
   private void begin() throws IOException {
@@ -187,8 +163,7 @@ final class LayoutPublisher implements Consumer<NodeEvent>, AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    notifyAll();
+  public void close() {
+    worker.shutdownNow();
   }
 }

@@ -106,44 +106,37 @@ final class LineProtocol {
       return completed(notLeader(config.hostsOf(group).getFirst()));
     }
     if (get) {
-      return read(owner, key, reserveMemory);
+      return read(owner, key, KvRequest.Get.INLINE_BYTES, reserveMemory);
     }
     Command.Builder command = Command.newBuilder();
-    ByteString bytes =
-        (set
-                ? command.setPut(Put.newBuilder().setKey(key).setValue(value))
-                : command.setDelete(Delete.newBuilder().setKey(key)))
-            .build()
-            .toByteString();
-    return submit(Request.newBuilder().setGroup(owner).setCommand(bytes))
+    if (set) {
+      command.setPut(Put.newBuilder().setKey(key).setValue(value));
+    } else {
+      command.setDelete(Delete.newBuilder().setKey(key));
+    }
+    return submit(Request.newBuilder().setGroup(owner).setCommand(command.build().toByteString()))
         .thenApply(reply ->
             isApplied(reply) ? written(parse(CommandResult.parser(), reply)) : failed(reply));
   }
 
   /** The first read omits a large value. A second read fetches it after reserving memory. */
   private CompletableFuture<Map<String, ?>> read(
-      int group, ByteString key, BooleanSupplier reserveMemory) {
-    return read(group, key, KvRequest.Get.INLINE_BYTES)
+      int group, ByteString key, int maxValueBytes, BooleanSupplier reserveMemory) {
+    Get get = Get.newBuilder().setKey(key).setMaxValueBytes(maxValueBytes).build();
+    ByteString query = Query.newBuilder().setGet(get).build().toByteString();
+    return submit(Request.newBuilder().setGroup(group).setQuery(query))
         .thenCompose(reply -> {
           if (!isApplied(reply)) {
             return completed(failed(reply));
           }
           QueryResult result = parse(QueryResult.parser(), reply);
-          if (result.getValueBytes() == 0) {
+          if (result.getValueBytes() == 0 || maxValueBytes >= limits.valueBytes()) {
             return completed(found(result));
           }
           return reserveMemory.getAsBoolean()
-              ? read(group, key, (int) limits.valueBytes())
-                  .thenApply(whole ->
-                      isApplied(whole) ? found(parse(QueryResult.parser(), whole)) : failed(whole))
+              ? read(group, key, (int) limits.valueBytes(), reserveMemory)
               : completed(tooManyRequests());
         });
-  }
-
-  private CompletableFuture<Reply> read(int group, ByteString key, int maxValueBytes) {
-    Get get = Get.newBuilder().setKey(key).setMaxValueBytes(maxValueBytes).build();
-    ByteString query = Query.newBuilder().setGet(get).build().toByteString();
-    return submit(Request.newBuilder().setGroup(group).setQuery(query));
   }
 
   private CompletableFuture<Reply> submit(Request.Builder request) {
@@ -216,11 +209,8 @@ final class LineProtocol {
    * @param leader null = unknown
    */
   private static Map<String, ?> notLeader(ClusterConfig.@Nullable Node leader) {
-    return Json.object(
-        "error",
-        "NOT_LEADER",
-        "leader_hint",
-        leader == null ? null : leader.http().advertise().toString());
+    String hint = leader == null ? null : leader.http().advertise().toString();
+    return Json.object("error", "NOT_LEADER", "leader_hint", hint);
   }
 
   private static CompletableFuture<Map<String, ?>> refused(String code, String message) {

@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.node;
 
+import static dev.flotilla.launcher.node.HttpPort.Response.json;
+import static dev.flotilla.launcher.node.HttpPort.Response.text;
+
 import dev.flotilla.balancer.http.SiteCheck;
 import dev.flotilla.launcher.chaos.CuttableTransport;
 import dev.flotilla.launcher.config.ClusterConfig;
@@ -7,6 +10,7 @@ import dev.flotilla.launcher.config.HostPort;
 import dev.flotilla.launcher.node.HttpPort.Request;
 import dev.flotilla.launcher.node.HttpPort.Response;
 import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
@@ -18,13 +22,14 @@ import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +52,7 @@ public final class NodeHttp implements AutoCloseable {
 
   private final HttpPort server;
   private final NodeHandler node;
-  private final StatusDocuments documents;
+  private final StatusJson documents;
   private final Map<String, Route> reads;
   private final Map<String, Route> writes;
 
@@ -72,21 +77,21 @@ public final class NodeHttp implements AutoCloseable {
       @Nullable Credentials credentials)
       throws IOException {
     this.node = node;
-    this.documents = new StatusDocuments(config, self);
+    this.documents = new StatusJson(config, self);
     this.reads =
         Map.of(
             "/livez", _ -> text(200, "ok"),
-            "/readyz", _ -> ready(),
+            "/readyz", _ -> ready(status(false)),
             "/raft/status", this::raftStatus,
             "/status", _ -> json(200, documents.status(status(false))),
             "/cluster", _ -> json(200, documents.cluster(status(false))),
-            "/metrics", _ -> metrics(meters.get()));
+            "/metrics", _ -> metrics(StatusMeters.scrape(status(false)) + meters.get()));
     this.writes =
         chaos == null
             ? Map.of("/step-down", this::stepDown)
             : Map.of(
                 "/step-down", this::stepDown,
-                "/chaos/partition", request -> cut(chaos, request.query()),
+                "/chaos/partition", request -> cut(config, chaos, request.query()),
                 "/chaos/heal", _ -> heal(chaos));
     HostPort listen = self.http().listen();
     try {
@@ -112,14 +117,6 @@ public final class NodeHttp implements AutoCloseable {
   @Override
   public void close() {
     server.close();
-  }
-
-  private static Response json(int status, Object document) {
-    return new Response(status, "application/json", Json.text(document) + "\n");
-  }
-
-  private static Response text(int status, String text) {
-    return new Response(status, "text/plain; charset=utf-8", text + "\n");
   }
 
   private static Response problem(int status, String message) {
@@ -154,8 +151,7 @@ public final class NodeHttp implements AutoCloseable {
       return new Response(200, "text/plain", "", Map.of("Allow", method));
     }
     if (!requestMethod.equals(method) && !(write == null && requestMethod.equals("HEAD"))) {
-      Response wrong = problem(405, request.path() + " takes " + method);
-      return new Response(405, wrong.contentType(), wrong.body(), Map.of("Allow", method));
+      return problem(405, request.path() + " takes " + method).with("Allow", method);
     }
     String denial = request.caller().denial(write != null);
     if (denial != null && !HttpPort.isProbe(request.path())) {
@@ -164,26 +160,29 @@ public final class NodeHttp implements AutoCloseable {
     return route.answer(request);
   }
 
-  private Response metrics(String meters)
-      throws ExecutionException, InterruptedException, TimeoutException {
-    return new Response(200, NodeMeters.CONTENT_TYPE, StatusMeters.scrape(status(false)) + meters);
+  private static Response metrics(String text) {
+    return new Response(200, MetricsPage.CONTENT_TYPE, text, Map.of());
   }
 
   /**
    * Cuts the node off from the nodes in a query such as {@code from=n2,n3}; without a query, from
    * all nodes.
    */
-  private Response cut(CuttableTransport transport, String query) {
+  private static Response cut(ClusterConfig config, CuttableTransport transport, String query) {
     if (query.isEmpty()) {
       transport.cutOff();
       LOG.warn("event=chaos-partition from=everybody");
       return json(200, Map.of("cutOffFrom", "everybody"));
     }
-    Optional<Set<Integer>> nodes = documents.nodes(query);
-    if (nodes.isEmpty()) {
+    List<String> names = List.of(query.replaceFirst("^from=", "").split(",", -1));
+    if (!query.startsWith("from=")
+        || names.stream().map(config::node).anyMatch(Optional::isEmpty)) {
       return problem(400, "expected from=n2,n3 with nodes of this cluster");
     }
-    transport.cutOff(nodes.get());
+    transport.cutOff(
+        names.stream()
+            .map(name -> config.node(name).orElseThrow().id())
+            .collect(Collectors.toSet()));
     LOG.warn("event=chaos-partition {}", query);
     return json(200, Map.of("cutOffFrom", query));
   }
@@ -204,43 +203,36 @@ public final class NodeHttp implements AutoCloseable {
    * Ready means that every replica runs, knows a leader, has a vote and serves keys. If a learner
    * counted as ready, a rolling restart would stop the next node too early and lose the quorum.
    */
-  private Response ready() throws ExecutionException, InterruptedException, TimeoutException {
-    for (ReplicaStatus replica : status(false).getReplicasList()) {
-      if (replica.getRole() == Role.ROLE_FAILED) {
-        return text(503, replica.getGroupName() + " stopped itself: " + replica.getFailure());
-      }
-      String notReadyReason =
-          switch (replica.getMembershipStatus()) {
-            case MEMBERSHIP_STATUS_JOINING -> "waits to be added";
-            case MEMBERSHIP_STATUS_REPLACED -> "waits to be added again, as another replica";
-            case MEMBERSHIP_STATUS_MEMBER,
-                MEMBERSHIP_STATUS_REMOVED,
-                MEMBERSHIP_STATUS_UNSPECIFIED,
-                UNRECOGNIZED ->
-                replica.getRole() == Role.ROLE_LEARNER ? "is catching up, without a vote yet" : "";
-          };
-      if (!notReadyReason.isEmpty()) {
-        return text(503, replica.getGroupName() + " " + notReadyReason);
-      }
-      if (replica.getLeader() == 0) {
-        return text(503, replica.getGroupName() + " has no leader");
-      }
-      if (!replica.getOutOfService().isEmpty()) {
-        return text(503, replica.getGroupName() + " " + replica.getOutOfService());
+  private static Response ready(NodeStatus status) {
+    for (ReplicaStatus replica : status.getReplicasList()) {
+      String reason = whyNotReady(replica);
+      if (!reason.isEmpty()) {
+        return text(503, replica.getGroupName() + " " + reason);
       }
     }
     return text(200, "ok");
   }
 
+  private static String whyNotReady(ReplicaStatus replica) {
+    if (replica.getRole() == Role.ROLE_FAILED) {
+      return "stopped itself: " + replica.getFailure();
+    }
+    return switch (replica.getMembershipStatus()) {
+      case MEMBERSHIP_STATUS_JOINING -> "waits to be added";
+      case MEMBERSHIP_STATUS_REPLACED -> "waits to be added again, as another replica";
+      case MembershipStatus _ when replica.getRole() == Role.ROLE_LEARNER ->
+          "is catching up, without a vote yet";
+      case MembershipStatus _ ->
+          replica.getLeader() == 0 ? "has no leader" : replica.getOutOfService();
+    };
+  }
+
   private Response stepDown(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
+    TransferLeadershipRequest all =
+        TransferLeadershipRequest.newBuilder().setTimeoutMillis(TRANSFER_TIMEOUT_MILLIS).build();
     TransferLeadershipReply reply =
-        AdminAudit.transfer(
-                node,
-                String.valueOf(request.remote()),
-                TransferLeadershipRequest.newBuilder()
-                    .setTimeoutMillis(TRANSFER_TIMEOUT_MILLIS)
-                    .build())
+        AdminAudit.transfer(node, String.valueOf(request.remote()), all)
             .get(2 * TRANSFER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     if (reply.getTransfersCount() == 0) {
       return problem(409, "this node leads no group");

@@ -42,7 +42,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -127,15 +126,14 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere()));
-      NodeMeters meters = new NodeMeters(self.name(), config::groupName, node.metrics());
-      meters.connections(server, network);
-      meters.add(new SecurityMeters(config, credentials));
-      meters.disk(self.directory());
-      meters.states(stateMachines.open());
+      SecurityMeters security = new SecurityMeters(config, credentials);
+      NodeMeters meters =
+          new NodeMeters(config, self, node.metrics(), stateMachines, server, network, security);
       ProcessMeters.begin();
-      Supplier<String> scrape = () -> meters.scrape() + ProcessMeters.scrape();
-      http = cleanup.add(new NodeHttp(config, self, node.handler(), scrape, cuttable, credentials));
-      publisher = cleanup.add(LayoutPublisher.start(self.id(), layout, node, meta.store()));
+      http =
+          cleanup.add(
+              new NodeHttp(config, self, node.handler(), meters::scrape, cuttable, credentials));
+      publisher = cleanup.add(new LayoutPublisher(self.id(), layout, node, meta.store()));
       node.events().follow(new AuditLog(self.name()).andThen(publisher));
       node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, hosted));
       cleanup.forget();
@@ -187,19 +185,17 @@ public final class NodeInstance {
             || cause instanceof ReplicaDamagedException
             || cause instanceof ForeignLogException
             || cause instanceof NodeIdentityException;
-    String advice =
-        untrusted
-            ? "Its folder "
-                + self.directory()
-                + " cannot be trusted. The other nodes have its data: move the folder away and"
-                + " start "
-                + self.name()
-                + " again, and it rejoins its groups by itself."
-            : DiskFullException.isCauseOf(cause)
-                ? "There is no room left in "
-                    + self.directory()
-                    + ". Free some space, and start again."
-                : "The disk under " + self.directory() + " failed. Look at the machine's log.";
+    String advice = "The disk under " + self.directory() + " failed. Look at the machine's log.";
+    if (untrusted) {
+      advice =
+          ("Its folder %s cannot be trusted. The other nodes have its data: move the folder away and"
+                  + " start %s again, and it rejoins its groups by itself.")
+              .formatted(self.directory(), self.name());
+    } else if (DiskFullException.isCauseOf(cause)) {
+      advice =
+          "There is no room left in %s. Free some space, and start again."
+              .formatted(self.directory());
+    }
     return new CommandFailure(
         ExitCode.STORAGE, self.name() + " does not start: " + cause.getMessage(), advice, cause);
   }
@@ -209,12 +205,8 @@ public final class NodeInstance {
       return DirectoryLock.acquire(self.directory());
     } catch (DirectoryInUseException e) {
       throw CommandFailure.failed(
-          self.name()
-              + " is already running: pid "
-              + e.holderPid()
-              + " holds "
-              + self.directory()
-              + ".",
+          "%s is already running: pid %s holds %s."
+              .formatted(self.name(), e.holderPid(), self.directory()),
           "Stop that one first.",
           e);
     }
@@ -285,10 +277,8 @@ public final class NodeInstance {
   /** Transfers leaderships, answers requests in flight, flushes and stops. */
   public void shutdown(long timeoutMillis) throws IOException {
     LOG.info("event=node-stopping node={}", self.name());
-    node.events()
-        .publish(
-            EventKind.EVENT_KIND_STOPPING,
-            self.name() + " transfers its leaderships, flushes and stops");
+    String text = self.name() + " transfers its leaderships, flushes and stops";
+    node.events().publish(EventKind.EVENT_KIND_STOPPING, text);
     http.close();
     publisher.close();
     meta.close();

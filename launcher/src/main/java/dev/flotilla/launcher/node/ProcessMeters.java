@@ -14,7 +14,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
  * Meters of the process: memory, garbage collections, processor and open files. Nodes that share a
  * process share these meters, and each exports them.
  */
-public final class ProcessMeters implements MeterBinder {
+final class ProcessMeters implements MeterBinder {
   private static final class Shared {
     static final PrometheusMeterRegistry REGISTRY =
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -30,7 +30,7 @@ public final class ProcessMeters implements MeterBinder {
   }
 
   static String scrape() {
-    return Shared.REGISTRY.scrape(NodeMeters.CONTENT_TYPE);
+    return Shared.REGISTRY.scrape(MetricsPage.CONTENT_TYPE);
   }
 
   @Override

@@ -15,9 +15,9 @@ import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.fsm.StateMachine;
-import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Opens the state machines of a node's groups, on RocksDB, in the node's folder. */
 final class StateMachines {
@@ -72,9 +72,9 @@ final class StateMachines {
         scannedPrefix);
   }
 
-  /** The state machines by group, for their statistics. All are open once the node has started. */
-  Map<Integer, StateMachine> open() {
-    return Collections.unmodifiableMap(open);
+  /** A group's state machine, for its statistics; null before it is opened. */
+  @Nullable StateMachine current(int group) {
+    return open.get(group);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.node;
 import dev.flotilla.launcher.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -61,9 +62,8 @@ public final class StopSignals {
         .name("supervisor-watch")
         .start(() -> {
           try {
-            while (in.read() >= 0) {
-              // The supervisor writes nothing; only the end of the input matters.
-            }
+            // The supervisor writes nothing; only the end of the input matters.
+            in.transferTo(OutputStream.nullOutputStream());
           } catch (IOException e) {
             // A broken pipe also means that the supervisor ended.
           }

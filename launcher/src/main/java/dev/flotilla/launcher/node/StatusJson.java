@@ -10,24 +10,13 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's status as the JSON documents of its HTTP port. Groups and nodes appear by name. An
+ * Shows a node's status messages as the JSON of its HTTP port. Groups and nodes appear by name. An
  * unknown leader and an unknown time of contact are null.
  */
-public final class StatusDocuments {
-  private final ClusterConfig config;
-  private final ClusterConfig.Node self;
-
-  public StatusDocuments(ClusterConfig config, ClusterConfig.Node self) {
-    this.config = config;
-    this.self = self;
-  }
-
+public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
   /**
    * {@code GET /raft/status}: the fields of the first group at the top level, and all groups under
    * {@code groups}.
@@ -144,10 +133,7 @@ public final class StatusDocuments {
 
   /** {@code POST /step-down}: the result for each group. */
   public Map<String, @Nullable Object> transfers(TransferLeadershipReply reply) {
-    return Json.object(
-        "node",
-        self.name(),
-        "transfers",
+    List<?> transfers =
         reply.getTransfersList().stream()
             .map(transfer ->
                 Json.object(
@@ -155,26 +141,8 @@ public final class StatusDocuments {
                     "done", transfer.getDone(),
                     "leader", nodeName(transfer.getLeader()),
                     "message", transfer.getMessage()))
-            .toList());
-  }
-
-  /**
-   * The ids of the nodes in {@code from=n2,n3}; empty when the query has another form or names an
-   * unknown node.
-   */
-  Optional<Set<Integer>> nodes(String query) {
-    if (!query.startsWith("from=")) {
-      return Optional.empty();
-    }
-    Set<Integer> ids = new TreeSet<>();
-    for (String name : query.substring("from=".length()).split(",", -1)) {
-      Optional<ClusterConfig.Node> node = config.node(name);
-      if (node.isEmpty()) {
-        return Optional.empty();
-      }
-      ids.add(node.get().id());
-    }
-    return Optional.of(ids);
+            .toList();
+    return Json.object("node", self.name(), "transfers", transfers);
   }
 
   private @Nullable String nodeName(int id) {
