@@ -51,17 +51,18 @@ public record MvccSettings(
    * @throws IllegalArgumentException when a value is out of range
    */
   public static MvccSettings of(Settings settings) {
+    Settings merged = DEFAULT.toProto().toBuilder().mergeFrom(settings).build();
     return new MvccSettings(
-        or(settings.getMaxCommandBytes(), DEFAULT.maxCommandBytes),
-        or(settings.getMaxOperations(), DEFAULT.maxOperations),
-        or(settings.getMaxChanges(), DEFAULT.maxChanges),
-        or(settings.getMaxResultBytes(), DEFAULT.maxResultBytes),
-        or(settings.getMinLeaseSeconds(), DEFAULT.minLeaseSeconds),
-        or(settings.getStep(), DEFAULT.step),
-        or(settings.getSessionWindow(), DEFAULT.sessionWindow),
-        or(settings.getSessionTtlMillis(), DEFAULT.sessionTtlMillis),
-        or(settings.getSessionRetiredMillis(), DEFAULT.sessionRetiredMillis),
-        settings.getKeepRevisions());
+        merged.getMaxCommandBytes(),
+        merged.getMaxOperations(),
+        merged.getMaxChanges(),
+        merged.getMaxResultBytes(),
+        merged.getMinLeaseSeconds(),
+        merged.getStep(),
+        merged.getSessionWindow(),
+        merged.getSessionTtlMillis(),
+        merged.getSessionRetiredMillis(),
+        merged.getKeepRevisions());
   }
 
   Settings toProto() {
@@ -105,14 +106,6 @@ public record MvccSettings(
         .writeNumber(sessionTtlMillis)
         .writeNumber(sessionRetiredMillis)
         .writeNumber(keepRevisions);
-  }
-
-  private static int or(int value, int byDefault) {
-    return value == 0 ? byDefault : value;
-  }
-
-  private static long or(long value, long byDefault) {
-    return value == 0 ? byDefault : value;
   }
 
   private static void requireUpTo(String name, long value, long max) {

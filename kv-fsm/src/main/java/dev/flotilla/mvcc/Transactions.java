@@ -30,6 +30,9 @@ final class Transactions {
   /** Limit of value bytes deleted per transaction, because they are copied to the history. */
   private static final long MAX_DELETED_BYTES = 64L << 20;
 
+  /** What a comparison sees of a key that does not exist. */
+  private static final VersionedValue MISSING = new VersionedValue(0, 0, 0, 0, 0, new byte[0], 0);
+
   private final MvccState state;
   private final VersionedStore store;
   private final LeaseTable leases;
@@ -106,27 +109,20 @@ final class Transactions {
     }
 
     private static boolean holds(Compare compare, @Nullable VersionedValue value) {
+      if (value == null && compare.getTarget() == Compare.CompareTarget.VALUE) {
+        return false; // value comparisons fail for a missing key, even NOT_EQUAL
+      }
+      VersionedValue found = value == null ? MISSING : value;
       int order =
           switch (compare.getTarget()) {
-            case VERSION -> Long.compare(value == null ? 0 : value.version(), compare.getVersion());
-            case CREATE ->
-                Long.compare(
-                    value == null ? 0 : value.createRevision(), compare.getCreateRevision());
-            case MOD ->
-                Long.compare(value == null ? 0 : value.revision(), compare.getModRevision());
-            case LEASE -> Long.compare(value == null ? 0 : value.lease(), compare.getLease());
-            case VALUE -> {
-              if (value == null) {
-                yield Integer.MIN_VALUE;
-              }
-              yield Integer.signum(RangeOrder.BYTES.compare(value.value(), compare.getValue()));
-            }
+            case VERSION -> Long.compare(found.version(), compare.getVersion());
+            case CREATE -> Long.compare(found.createRevision(), compare.getCreateRevision());
+            case MOD -> Long.compare(found.revision(), compare.getModRevision());
+            case LEASE -> Long.compare(found.lease(), compare.getLease());
+            case VALUE -> RangeOrder.BYTES.compare(found.value(), compare.getValue());
             case UNRECOGNIZED ->
                 throw new RefusedException(Status.STATUS_INVALID, "no such target to compare");
           };
-      if (order == Integer.MIN_VALUE) {
-        return false; // value comparisons fail for a missing key, even NOT_EQUAL
-      }
       return switch (compare.getResult()) {
         case EQUAL -> order == 0;
         case NOT_EQUAL -> order != 0;
