@@ -94,7 +94,8 @@ final class Reconfiguration implements AutoCloseable {
       }
       address = parsed.toString();
     }
-    NodeStatus status = cluster.status(address).orElse(null);
+    // On a busy machine, loading classes and connecting can use up the first request's time.
+    NodeStatus status = cluster.status(address).or(() -> cluster.status(address)).orElse(null);
     if (status == null) {
       throw CommandFailure.failed(
           name + " does not answer at " + address + ".", "Start it first: " + start);

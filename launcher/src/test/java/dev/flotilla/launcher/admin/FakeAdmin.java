@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,6 +27,10 @@ final class FakeAdmin implements AutoCloseable {
   private static final int META = 1_002;
 
   final List<ChangeMembersRequest> changes = new CopyOnWriteArrayList<>();
+
+  /** Nodes that leave their next status request unanswered. */
+  final Set<Integer> silentOnce = ConcurrentHashMap.newKeySet();
+
   private final Map<Integer, Server> servers = new ConcurrentHashMap<>();
   private final Map<Integer, Integer> ports = new TreeMap<>();
   private volatile int leader;
@@ -77,6 +82,9 @@ final class FakeAdmin implements AutoCloseable {
 
     @Override
     public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
+      if (silentOnce.remove(self)) {
+        return;
+      }
       ReplicaStatus.Builder replica =
           ReplicaStatus.newBuilder()
               .setGroup(1)

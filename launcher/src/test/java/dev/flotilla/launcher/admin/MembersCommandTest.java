@@ -110,6 +110,16 @@ class MembersCommandTest {
   }
 
   @Test
+  void aNewMemberIsAskedAgainWhenTheFirstRequestTimesOut() {
+    nodes.silentOnce.add(4);
+    nodes.onChange((node, progress) -> {
+      nodes.members(List.of(1, 2, 3, 4), List.of());
+      end(progress, step(ChangeStage.CHANGE_STAGE_DONE, "done"));
+    });
+    assertThat(run("add", "g1", "n4")).isEqualTo(ExitCode.DONE);
+  }
+
+  @Test
   void whenLeadershipMovesTheNextLeaderIsAskedForTheSame() {
     nodes.onChange((node, progress) -> {
       if (node == 2) {
