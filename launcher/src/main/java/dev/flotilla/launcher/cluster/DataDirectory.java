@@ -241,13 +241,13 @@ public final class DataDirectory {
     }
   }
 
-  /** Locks and logs do not count. */
+  /** Locks, requests and logs do not count. */
   private Optional<String> entryOtherThan(List<Path> known) throws IOException {
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
       for (Path entry : entries) {
         String name = String.valueOf(entry.getFileName());
         if (!known.contains(entry)
-            && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, "logs").contains(name)) {
+            && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, Inbox.NAME, "logs").contains(name)) {
           return Optional.of(name);
         }
       }

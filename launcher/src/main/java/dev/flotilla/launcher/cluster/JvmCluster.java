@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** All nodes and the balancer in this JVM, sharing event loops and the state engines' memory. */
-public final class JvmCluster implements RunningCluster {
+public final class JvmCluster {
   private static final Logger LOG = LoggerFactory.getLogger(JvmCluster.class);
 
   private final ClusterConfig config;
@@ -58,11 +58,8 @@ public final class JvmCluster implements RunningCluster {
       balancer = starters.submit(() -> BalancerInstance.start(config, operator, shared.network()));
       for (ClusterConfig.Node node : config.nodes()) {
         starts.add(
-            starters.submit(() -> {
-              NodeInstance started = new NodeInstance(config, node, shared, chaos, fatal);
-              nodes.put(node.name(), started);
-              return started;
-            }));
+            starters.submit(() ->
+                nodes.put(node.name(), new NodeInstance(config, node, shared, chaos, fatal))));
       }
     }
     try {
@@ -93,13 +90,16 @@ public final class JvmCluster implements RunningCluster {
     }
   }
 
-  @Override
-  public long pidOf(String name) {
-    boolean isHere = name.equals(BALANCER) || config.node(name).isPresent();
-    return isHere ? ProcessHandle.current().pid() : 0;
+  /** Whether the node or the balancer of this name runs here. */
+  boolean hosts(String name) {
+    return name.equals(Supervisor.BALANCER) || nodes.containsKey(name);
   }
 
-  @Override
+  /**
+   * Stops the balancer, then the nodes in {@link StopOrder}.
+   *
+   * @return whether everything stopped cleanly within the budget
+   */
   public boolean stop(Duration budget) {
     balancer.close();
     boolean orderly =

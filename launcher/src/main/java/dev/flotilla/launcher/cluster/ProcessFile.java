@@ -1,9 +1,12 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.Version;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.ProcessCredentials;
 import dev.flotilla.launcher.config.SmallFile;
+import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.tls.CertificateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,10 +15,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.SerializationFeature;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * {@code cluster.json}: the processes and addresses of a running cluster. The file is written under
@@ -85,8 +87,54 @@ public record ProcessFile(
     }
   }
 
-  private static final JsonMapper JSON =
-      JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
+  /**
+   * Describes the cluster that this process launched.
+   *
+   * @param pids by the name of a node or of the balancer
+   * @param childArguments null when the nodes share this process
+   */
+  static ProcessFile of(
+      ClusterConfig config,
+      Path configFile,
+      long startedMillis,
+      ToLongFunction<String> pids,
+      @Nullable List<String> childArguments,
+      @Nullable String etcdProblem) {
+    ClusterConfig.Endpoint etcd = config.balancer().etcd();
+    ClusterConfig.Tls tls = config.security().tls();
+    return new ProcessFile(
+        config.clusterId(),
+        Version.text(),
+        ProcessHandle.current().pid(),
+        childArguments != null,
+        startedMillis,
+        configFile.toString(),
+        config.groups(GroupKind.KV).stream().map(ClusterConfig.Group::name).toList(),
+        config.nodes().stream().map(node -> entry(config, node, pids)).toList(),
+        new BalancerEntry(
+            pids.applyAsLong(Supervisor.BALANCER),
+            config.balancer().advertise().toString(),
+            etcd == null ? null : etcd.advertise().toString(),
+            etcdProblem),
+        childArguments == null ? List.of() : childArguments,
+        tls == null ? null : tls.directory().toString());
+  }
+
+  private static NodeEntry entry(
+      ClusterConfig config, ClusterConfig.Node node, ToLongFunction<String> pids) {
+    return new NodeEntry(
+        node.id(),
+        node.name(),
+        ClusterConfig.Group.names(config.groupsOf(node), ","),
+        pids.applyAsLong(node.name()),
+        node.grpcAddress(),
+        node.http().advertise().toString(),
+        node.directory().toString());
+  }
+
+  public Optional<NodeEntry> node(String name) {
+    return nodes.stream().filter(node -> node.name.equals(name)).findFirst();
+  }
 
   /** The URL of one of the cluster's HTTP ports, given as host:port. */
   public String url(String address) {
@@ -107,14 +155,15 @@ public record ProcessFile(
   }
 
   public void write(Path dataDirectory) throws IOException {
-    DataDirectory.replace(dataDirectory.resolve(NAME), JSON.writeValueAsString(this) + "\n");
+    String text = Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(this);
+    DataDirectory.replace(dataDirectory.resolve(NAME), text + "\n");
   }
 
   /** Reads the file; empty when there is none. A killed cluster leaves its file behind. */
   public static Optional<ProcessFile> read(Path dataDirectory) {
     Path file = dataDirectory.resolve(NAME);
     try {
-      ProcessFile found = JSON.readValue(SmallFile.read(file), ProcessFile.class);
+      ProcessFile found = Json.MAPPER.readValue(SmallFile.read(file), ProcessFile.class);
       if (found == null) {
         throw new IOException("it contains only null");
       }

@@ -15,8 +15,6 @@ import java.util.Optional;
  * alone is no proof, because it survives a crash and process ids are reused.
  */
 public final class RunningLauncher {
-  public static final String MAIN = "dev.flotilla.launcher.Main";
-
   private final Path directory;
   private final ProcessFile file;
   private final ProcessHandle process;
@@ -85,7 +83,7 @@ public final class RunningLauncher {
   static boolean isFlotilla(Optional<String[]> arguments) {
     return arguments.isEmpty()
         || arguments.get().length == 0
-        || Arrays.asList(arguments.get()).contains(MAIN);
+        || Arrays.asList(arguments.get()).contains(FlotillaProcess.MAIN);
   }
 
   public ProcessFile file() {

@@ -7,7 +7,10 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Stops the nodes of a group sequentially, and different groups in parallel. A node in several
@@ -23,7 +26,7 @@ final class StopOrder {
     /**
      * @return whether the node stopped cleanly within the budget
      */
-    boolean end(String node, Duration budget);
+    boolean end(String node, Duration budget) throws InterruptedException;
   }
 
   /**
@@ -56,34 +59,29 @@ final class StopOrder {
    */
   static boolean end(ClusterConfig config, Duration budget, Stop stop) {
     long deadline = System.nanoTime() + budget.toNanos();
-    AtomicBoolean orderly = new AtomicBoolean(true);
-    List<Thread> groups = new ArrayList<>();
-    for (List<String> sequence : of(config)) {
-      // Platform threads, because RocksDB's native calls would pin virtual ones.
-      groups.add(
-          Thread.ofPlatform()
-              .daemon()
-              .name("stop")
-              .start(() -> {
-                for (int i = 0; i < sequence.size(); i++) {
-                  Duration share = left(deadline).dividedBy(sequence.size() - i);
-                  if (!stop.end(sequence.get(i), share)) {
-                    orderly.set(false);
-                  }
-                }
-              }));
-    }
+    // Platform threads, because RocksDB's native calls would pin virtual ones.
+    ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().name("stop").factory());
+    List<Future<Boolean>> sequences =
+        of(config).stream().map(names -> threads.submit(() -> end(names, deadline, stop))).toList();
+    threads.shutdown();
     try {
-      for (Thread group : groups) {
-        if (!group.join(left(deadline))) {
-          orderly.set(false);
-        }
-      }
+      return threads.awaitTermination(left(deadline).toNanos(), TimeUnit.NANOSECONDS)
+          && sequences.stream()
+              .allMatch(each -> each.state() == Future.State.SUCCESS && each.resultNow());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
-    return orderly.get();
+  }
+
+  private static boolean end(List<String> sequence, long deadline, Stop stop)
+      throws InterruptedException {
+    boolean orderly = true;
+    for (int i = 0; i < sequence.size(); i++) {
+      orderly &= stop.end(sequence.get(i), left(deadline).dividedBy(sequence.size() - i));
+    }
+    return orderly;
   }
 
   private static Duration left(long deadline) {

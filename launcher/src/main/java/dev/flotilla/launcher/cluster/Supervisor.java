@@ -1,62 +1,83 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.Version;
 import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ConfigException;
+import dev.flotilla.launcher.node.PrivateDirectory;
 import dev.flotilla.launcher.node.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.raft.env.FileTree;
+import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
+import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the processes of a local cluster: reports starts and exits, and keeps {@code cluster.json}
- * up to date. Also tracks manually started processes, such as joining or restarted nodes, and stops
- * them with the cluster.
+ * Owns every process of a local cluster: starts them, adopts those that were started by hand,
+ * reports their exits, lists them in {@code cluster.json}, and stops them. A process that ends is
+ * restarted only on request, because users kill nodes to observe the cluster.
  */
 public final class Supervisor implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
-  private static final long POLL_MILLIS = 400;
-
   /** The reason to stop when no process is left. */
   public static final String ALL_ENDED = "every process ended";
 
+  /** The balancer's name, in the same namespace as node names. */
+  public static final String BALANCER = "balancer";
+
+  private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
+  private static final long POLL_MILLIS = 100;
+
+  /** After Ctrl-C the process ends in less than five seconds, including the JVM's exit. */
+  private static final Duration STOP_BUDGET =
+      Rehearsal.isWanted() ? Rehearsal.STOP_BUDGET : Duration.ofSeconds(4);
+
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(1);
+
   private final DataDirectory directory;
-  private final RunningCluster cluster;
   private final Terminal terminal;
   private final StopSignals signals;
   private final @Nullable String etcdProblem;
+  private final Inbox inbox;
   private final long startedMillis = System.currentTimeMillis();
-  private final ClusterConnection connection;
-
-  /** Process ids of manually started processes, by name. */
-  private final Map<String, Long> pids = new ConcurrentHashMap<>();
-
+  private final Map<String, SupervisedProcess> processes = new ConcurrentHashMap<>();
   private final ScheduledExecutorService watch =
       Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("external-processes").factory());
+          Thread.ofPlatform().daemon().name("supervisor").factory());
 
   /** Includes the nodes that joined since the start. */
-  private volatile ClusterConfig config;
+  private ClusterConfig config;
 
-  private @Nullable Object lastSeen;
-  private boolean closed;
+  private @Nullable JvmCluster inThisJvm;
+  private @Nullable Commands commands;
+  private boolean childEnded;
+  private boolean stopped;
+
+  /**
+   * How to start children.
+   *
+   * @param script the start script, which sets the JVM options
+   * @param arguments for each child, as in {@code --set x=y}
+   * @param balancerArguments additional arguments for the balancer
+   */
+  public record Commands(String script, List<String> arguments, List<String> balancerArguments) {
+    List<String> of(String name, DataDirectory directory) {
+      boolean isNode = !name.equals(BALANCER);
+      List<String> command = new ArrayList<>(List.of(script, isNode ? "node" : BALANCER));
+      command.addAll(List.of("--cluster", directory.configFile().toString()));
+      command.addAll(isNode ? List.of("--name", name) : balancerArguments);
+      command.addAll(arguments);
+      return command;
+    }
+  }
 
   /**
    * @param etcdProblem why the etcd port could not be opened; null = no problem
@@ -64,206 +85,197 @@ public final class Supervisor implements AutoCloseable {
   public Supervisor(
       DataDirectory directory,
       ClusterConfig config,
-      RunningCluster cluster,
       Terminal terminal,
       StopSignals signals,
       @Nullable String etcdProblem) {
     this.directory = directory;
     this.config = config;
-    this.cluster = cluster;
     this.terminal = terminal;
     this.signals = signals;
     this.etcdProblem = etcdProblem;
-    this.connection = new ClusterConnection(config, Duration.ofSeconds(1), false);
+    this.inbox = new Inbox(directory.path(), ProcessHandle.current().pid());
   }
 
-  public void start() throws IOException {
-    writeFile();
-    if (cluster instanceof ProcessCluster children) {
-      children.onExit((name, child) -> childEnded(name, child, children.command(name)));
+  /** Supervises a cluster that runs in this JVM. */
+  public synchronized void start(JvmCluster cluster) throws IOException {
+    inThisJvm = cluster;
+    startWatching();
+  }
+
+  /** Starts every node and the balancer as a child process. */
+  public synchronized void start(Commands children) throws IOException {
+    commands = children;
+    PrivateDirectory.create(config.logDirectory());
+    for (ClusterConfig.Node node : config.nodes()) {
+      spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
     }
-    watch.scheduleWithFixedDelay(this::poll, POLL_MILLIS, POLL_MILLIS, TimeUnit.MILLISECONDS);
+    spawn(children, BALANCER, Redirect.to(logFile(BALANCER + ".out")));
+    startWatching();
   }
 
-  private void poll() {
+  private void startWatching() throws IOException {
+    file().write(directory.path());
+    watch.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void spawn(Commands children, String name, Redirect output) throws IOException {
+    SupervisedProcess process = SupervisedProcess.start(children.of(name, directory), output);
+    processes.put(name, process);
+    process.handle().onExit().thenRunAsync(this::poll, watch);
+  }
+
+  private File logFile(String name) {
+    return config.logDirectory().resolve(name).toFile();
+  }
+
+  private synchronized void poll() {
+    if (stopped) {
+      return;
+    }
+    Map<String, SupervisedProcess> before = Map.copyOf(processes);
+    before.forEach(this::removeIfEnded);
+    serveRequests();
+    if (processes.equals(before)) {
+      return;
+    }
     try {
-      readIfChanged();
-      pids.forEach((name, pid) -> {
-        if (!isRunning(pid) && pids.remove(name, pid)) {
-          externalEnded(name, pid);
-        }
-      });
-      for (ClusterConfig.Node node : config.nodes()) {
-        if (pidOf(node.name()) == 0) {
-          add(node.name(), pidAt(node));
-        }
-      }
-      if (pidOf(RunningCluster.BALANCER) == 0
-          && HttpProbe.isReady(config.balancer().advertise().toString())) {
-        PortOwner.of(config.balancer().listen().port())
-            .ifPresent(owner -> add(RunningCluster.BALANCER, owner.pid()));
-      }
-    } catch (IOException | RuntimeException e) {
-      // An exception would cancel all later polls; the next one may succeed.
-      LOG.warn("event=external-processes-not-seen", e);
-    }
-  }
-
-  private void add(String name, long pid) {
-    if (pid > 0) {
-      pids.put(name, pid);
-      LOG.info("event=process-found name={} pid={}", name, pid);
-      terminal.line(terminal.green(name + " runs") + ", pid " + pid);
-      changed();
-    }
-  }
-
-  private void externalEnded(String name, long pid) {
-    LOG.warn("event=process-ended name={} pid={}", name, pid);
-    String advice =
-        name.equals(RunningCluster.BALANCER) ? "" : ". Start it again with: flotilla node " + name;
-    terminal.problem(terminal.red(name + " (pid " + pid + ") ended") + advice);
-    changed();
-  }
-
-  private void childEnded(String name, Process child, List<String> command) {
-    LOG.warn("event=child-ended name={} pid={} exit={}", name, child.pid(), child.exitValue());
-    String what = name + " (pid " + child.pid() + ") " + ExitCode.describe(child.exitValue());
-    Path log = config.logDirectory().resolve(name + ".log");
-    terminal.problem(
-        "%s. Its log: %s%n  start it again with: %s"
-            .formatted(terminal.red(what), log, String.join(" ", command)));
-    changed();
-  }
-
-  private void changed() {
-    try {
-      writeFile();
+      file().write(directory.path());
     } catch (IOException e) {
       LOG.warn("event=cluster-file-not-written", e);
       terminal.problem("warning: cluster.json could not be written: " + e.getMessage());
     }
-    if (pidOf(RunningCluster.BALANCER) == 0
-        && config.nodes().stream().allMatch(node -> pidOf(node.name()) == 0)) {
+    if (inThisJvm == null && processes.isEmpty()) {
       signals.stop(ALL_ENDED);
     }
   }
 
-  /** The id of the process that answers as this node; 0 = none. */
-  private long pidAt(ClusterConfig.Node node) {
-    return connection
-        .status(node.grpcAddress())
-        .filter(status -> status.getCluster().equals(config.clusterId()))
-        .filter(status -> status.getNode() == node.id())
-        .map(NodeStatus::getPid)
-        .orElse(0L);
-  }
-
-  private void readIfChanged() throws IOException {
-    BasicFileAttributes attributes =
-        Files.readAttributes(directory.configFile(), BasicFileAttributes.class);
-    // The file is replaced, never changed in place, so a new version has a new file key.
-    Object seen = List.of(attributes.lastModifiedTime(), String.valueOf(attributes.fileKey()));
-    if (seen.equals(lastSeen)) {
+  private void removeIfEnded(String name, SupervisedProcess process) {
+    if (process.isRunning()) {
       return;
     }
-    lastSeen = seen;
+    processes.remove(name);
+    long pid = process.handle().pid();
+    String who = name + " (pid " + pid + ") ";
+    Process child = process.child();
+    if (child == null || commands == null) {
+      LOG.warn("event=process-ended name={} pid={}", name, pid);
+      String advice = isNode(name) ? ". Start it again with: flotilla node " + name : "";
+      terminal.problem(terminal.red(who + "ended") + advice);
+      return;
+    }
+    childEnded = true;
+    LOG.warn("event=child-ended name={} pid={} exit={}", name, pid, child.exitValue());
+    terminal.problem(
+        "%s. Its log: %s%n  start it again with: %s"
+            .formatted(
+                terminal.red(who + ExitCode.describe(child.exitValue())),
+                logFile(name + ".log"),
+                String.join(" ", commands.of(name, directory))));
+  }
+
+  private void serveRequests() {
     try {
-      for (ClusterConfig.Node node : directory.stored().orElse(config).nodes()) {
-        if (config.known(node.id()).isEmpty()) {
-          config = config.with(node);
+      for (Inbox.Request request : inbox.requests()) {
+        // A request waits until the end of the previous process of that name is reported.
+        if (!processes.containsKey(request.name())) {
+          inbox.remove(request);
+          serve(request.name(), request.pid());
         }
       }
-    } catch (ConfigException e) {
-      LOG.warn("event=cluster-file-not-read problem=\"{}\"", e.text());
+    } catch (IOException | RuntimeException e) {
+      // An exception would cancel all later polls; the next one may succeed.
+      LOG.warn("event=request-not-served", e);
     }
   }
 
-  private static boolean isRunning(long pid) {
-    return ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent();
+  private void serve(String name, long pid) throws IOException {
+    if (pid > 0) {
+      FlotillaProcess.find(pid)
+          .ifPresent(found -> processes.put(name, new SupervisedProcess(found, null)));
+    } else if (commands != null && isNode(name) && !stopped) {
+      spawn(commands, name, Redirect.appendTo(logFile(name + ".restarted.out")));
+    }
+    if (processes.containsKey(name)) {
+      LOG.info("event=process-found name={} pid={}", name, pidOf(name));
+      terminal.line(terminal.green(name + " runs") + ", pid " + pidOf(name));
+    }
+    if (!isNode(name)) {
+      // A joining node has added itself to the cluster file.
+      directory.stored().flatMap(all -> all.node(name)).ifPresent(n -> config = config.with(n));
+    }
+  }
+
+  private boolean isNode(String name) {
+    return config.node(name).isPresent();
   }
 
   /** 0 while the node or the balancer is down. */
   private long pidOf(String name) {
-    long own = cluster.pidOf(name);
-    return own == 0 ? pids.getOrDefault(name, 0L) : own;
-  }
-
-  /** Returns the current state, and writes it to {@code cluster.json} unless this is closed. */
-  public synchronized ProcessFile writeFile() throws IOException {
-    ClusterConfig.Endpoint etcd = config.balancer().etcd();
-    ClusterConfig.Tls tls = config.security().tls();
-    ProcessFile file =
-        new ProcessFile(
-            config.clusterId(),
-            Version.text(),
-            ProcessHandle.current().pid(),
-            cluster instanceof ProcessCluster,
-            startedMillis,
-            directory.configFile().toString(),
-            config.groups(GroupKind.KV).stream().map(ClusterConfig.Group::name).toList(),
-            config.nodes().stream().map(this::entry).toList(),
-            new ProcessFile.BalancerEntry(
-                pidOf(RunningCluster.BALANCER),
-                config.balancer().advertise().toString(),
-                etcd == null ? null : etcd.advertise().toString(),
-                etcdProblem),
-            cluster instanceof ProcessCluster children ? children.nodeArguments() : List.of(),
-            tls == null ? null : tls.directory().toString());
-    if (!closed) {
-      file.write(directory.path());
+    SupervisedProcess process = processes.get(name);
+    if (process != null) {
+      return process.handle().pid();
     }
-    return file;
+    return inThisJvm != null && inThisJvm.hosts(name) ? ProcessHandle.current().pid() : 0;
   }
 
-  private ProcessFile.NodeEntry entry(ClusterConfig.Node node) {
-    return new ProcessFile.NodeEntry(
-        node.id(),
-        node.name(),
-        ClusterConfig.Group.names(config.groupsOf(node), ","),
-        pidOf(node.name()),
-        node.grpcAddress(),
-        node.http().advertise().toString(),
-        node.directory().toString());
+  /** Whether the end of a child has been reported. A starting cluster then cannot become ready. */
+  public synchronized boolean hasChildEnded() {
+    return childEnded;
+  }
+
+  /** The current content of {@code cluster.json}. */
+  public synchronized ProcessFile file() {
+    List<String> childArguments = commands == null ? null : commands.arguments();
+    return ProcessFile.of(
+        config, directory.configFile(), startedMillis, this::pidOf, childArguments, etcdProblem);
   }
 
   /**
-   * Sends SIGTERM to the processes that were started by hand, one after the other, so that each can
-   * transfer its leaderships.
+   * Stops the balancers, then the nodes in {@link StopOrder}. Kills the processes that do not stop
+   * in time, such as paused ones.
    *
-   * @return whether all ended within the budget
+   * @return whether everything stopped cleanly
    */
-  public boolean stopExternal(Duration budget) {
-    watch.shutdownNow();
-    long deadline = System.nanoTime() + budget.toNanos();
-    boolean all = true;
-    for (long pid : pids.values()) {
-      ProcessHandle process = ProcessHandle.of(pid).orElse(null);
-      if (process == null || !process.destroy()) {
-        continue;
-      }
-      try {
-        process.onExit().get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return false;
-      } catch (ExecutionException | TimeoutException e) {
-        all = false;
-      }
+  public synchronized boolean stop() {
+    stopped = true;
+    watch.shutdown();
+    serveRequests();
+    long startNanos = System.nanoTime();
+    // Joined nodes stop before those in this JVM, which take over their leaderships.
+    boolean orderly = stopProcesses(inThisJvm == null ? STOP_BUDGET : STOP_BUDGET.dividedBy(2));
+    if (inThisJvm != null) {
+      orderly &= inThisJvm.stop(STOP_BUDGET.minusNanos(System.nanoTime() - startNanos));
     }
-    return all;
+    return orderly;
   }
 
+  private boolean stopProcesses(Duration budget) {
+    StopOrder.Stop stop =
+        (name, share) -> !processes.containsKey(name) || processes.get(name).stop(share);
+    try {
+      boolean orderly = true;
+      for (String name : processes.keySet()) {
+        orderly &= isNode(name) || stop.end(name, budget);
+      }
+      orderly &= StopOrder.end(config, budget, stop);
+      processes.values().forEach(process -> process.handle().destroyForcibly());
+      for (SupervisedProcess process : processes.values()) {
+        process.awaitEnd(KILL_TIMEOUT);
+      }
+      return orderly;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  /** Stops the cluster, unless that is done, and deletes {@code cluster.json}. */
   @Override
-  public void close() throws IOException {
-    watch.shutdownNow();
-    try (connection) {
-      deleteFile();
+  public synchronized void close() throws IOException {
+    if (!stopped) {
+      stop();
     }
-  }
-
-  private synchronized void deleteFile() throws IOException {
-    closed = true;
     ProcessFile.delete(directory.path());
+    FileTree.delete(directory.path().resolve(Inbox.NAME));
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
+import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.HostPort;
@@ -13,6 +14,7 @@ import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -24,7 +26,8 @@ import picocli.CommandLine.Option;
     name = "balancer",
     description = {
       "Runs a balancer for a cluster file until SIGTERM or Ctrl-C.",
-      "Balancers are stateless, so you can run any number of them."
+      "Balancers are stateless, so you can run any number of them.",
+      "Beside a running flotilla up, it ends with that cluster."
     },
     footer = {
       "  flotilla balancer --cluster cluster.yaml",
@@ -85,7 +88,9 @@ public final class BalancerCommand implements Callable<Integer> {
     StopSignals signals =
         ServerStart.begin(
             terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);
+    Optional<Inbox> launcher = ServerStart.attach(cluster, signals, supervised);
     try (BalancerInstance _ = BalancerInstance.start(cluster, operator(), null)) {
+      launcher.ifPresent(inbox -> inbox.announce(log));
       terminal.line(
           "balancer of %s serves http on %s, pid %d"
               .formatted(cluster.clusterId(), listen, ProcessHandle.current().pid()));

@@ -93,6 +93,7 @@ public final class DemoCommand implements Callable<Integer> {
             List.of(
                 script,
                 "up",
+                "--supervised", // ends with this process
                 "--processes",
                 "--enable-chaos",
                 "--output",
@@ -102,7 +103,6 @@ public final class DemoCommand implements Callable<Integer> {
                 "--base-port",
                 Integer.toString(basePort)));
     Process launcher = builder.redirectErrorStream(false).redirectError(errors.toFile()).start();
-    Runtime.getRuntime().addShutdownHook(new Thread(launcher::destroy, "demo-end"));
     // The launcher prints one line when it is ready, and ends without one when it cannot start.
     if (launcher.inputReader(StandardCharsets.UTF_8).readLine() == null) {
       throw notStarted(Files.readString(errors));
@@ -127,6 +127,7 @@ public final class DemoCommand implements Callable<Integer> {
   private static void stop(Process cluster) throws InterruptedException {
     cluster.destroy();
     if (!cluster.waitFor(STOP_TIMEOUT)) {
+      cluster.descendants().forEach(ProcessHandle::destroyForcibly);
       cluster.destroyForcibly();
     }
   }

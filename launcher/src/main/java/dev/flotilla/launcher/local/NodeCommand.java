@@ -5,6 +5,7 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.config.ClusterConfig;
@@ -40,7 +41,7 @@ import picocli.CommandLine.Parameters;
       "Runs one node of a cluster; with --join, a new one.",
       "",
       "On SIGTERM or Ctrl-C, the node transfers its leaderships, flushes and exits. Exit code 70",
-      "if its disk failed or is damaged.",
+      "if its disk failed or is damaged. Beside a running flotilla up, it ends with that cluster.",
       "",
       "With --join, the node hosts a passive replica until flotilla members add adds it to the",
       "group. In a flotilla up directory, a new node takes its id from its name and the next",
@@ -171,9 +172,11 @@ public final class NodeCommand implements Callable<Integer> {
     StopSignals signals =
         ServerStart.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
+    Optional<Inbox> launcher = ServerStart.attach(cluster, signals, supervised);
     List<ClusterConfig.Group> lost = NodeInstance.lostBy(cluster, self);
     try (NodeResources resources = NodeResources.create(cluster, List.of(self))) {
       NodeInstance instance = start(cluster, self, resources);
+      launcher.ifPresent(inbox -> inbox.announce(self.name()));
       terminal.line(
           "%s of %s serves: grpc %s, http %s, pid %d"
               .formatted(

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.config.ClusterConfig;
 import dev.flotilla.launcher.config.Overrides;
 import dev.flotilla.launcher.node.LogFiles;
@@ -8,6 +9,7 @@ import dev.flotilla.launcher.node.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** The first steps of every server process. */
 final class ServerStart {
@@ -53,5 +55,13 @@ final class ServerStart {
       signals.watchSupervisor(System.in);
     }
     return signals;
+  }
+
+  /**
+   * Ties a process that was started by hand to the cluster's launcher; see {@link Inbox#attach}.
+   */
+  static Optional<Inbox> attach(ClusterConfig cluster, StopSignals signals, boolean supervised)
+      throws IOException {
+    return supervised ? Optional.empty() : Inbox.attach(cluster.directory(), signals);
   }
 }

@@ -10,10 +10,8 @@ import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Preflight;
-import dev.flotilla.launcher.cluster.ProcessCluster;
 import dev.flotilla.launcher.cluster.Readiness;
 import dev.flotilla.launcher.cluster.Rehearsal;
-import dev.flotilla.launcher.cluster.RunningCluster;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.cluster.Supervisor;
 import dev.flotilla.launcher.config.ClusterConfig;
@@ -30,7 +28,6 @@ import dev.flotilla.launcher.terminal.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.DirectoryLock;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 @Command(
     name = "up",
@@ -64,15 +62,14 @@ public final class UpCommand implements Callable<Integer> {
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
 
-  /** After Ctrl-C the process ends in less than five seconds, including the JVM's exit. */
-  private static final Duration STOP_BUDGET =
-      Rehearsal.isWanted() ? Rehearsal.STOP_BUDGET : Duration.ofSeconds(4);
-
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
   @Mixin private UpOptions options = new UpOptions();
 
   @Mixin private OutputOption output = new OutputOption();
+
+  @Option(names = "--supervised", hidden = true)
+  private boolean supervised;
 
   private final Terminal terminal;
 
@@ -111,7 +108,7 @@ public final class UpCommand implements Callable<Integer> {
             overrides,
             options.processes() ? "supervisor" : "flotilla",
             false,
-            false);
+            supervised);
     if (!output.json()) {
       Banner.print(terminal, Version.text(), describeLayout(config));
     }
@@ -120,16 +117,12 @@ public final class UpCommand implements Callable<Integer> {
           "warning: insecure: everybody who reaches the ports reads and changes everything");
     }
     warnOfLostData(config);
-    RunningCluster cluster = start(config, directory);
     try (Supervisor supervisor =
-        new Supervisor(directory, config, cluster, terminal, signals, etcdProblem)) {
-      supervisor.start();
-      int code = serve(config, directory, supervisor, cluster, signals, startNanos);
-      stop(cluster, supervisor);
+        new Supervisor(directory, config, terminal, signals, etcdProblem)) {
+      start(supervisor, config, directory);
+      int code = serve(config, directory, supervisor, signals, startNanos);
+      stop(supervisor);
       return code;
-    } catch (IOException | InterruptedException | RuntimeException e) {
-      cluster.stop(STOP_BUDGET);
-      throw e;
     }
   }
 
@@ -189,26 +182,22 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  private RunningCluster start(ClusterConfig config, DataDirectory directory) throws IOException {
+  private void start(Supervisor supervisor, ClusterConfig config, DataDirectory directory)
+      throws IOException {
     LOG.info("event=up cluster={} processes={}", config.clusterId(), options.processes());
-    if (!options.processes()) {
-      return JvmCluster.start(
-          config,
-          options.chaos(),
-          new BalancerInstance.Operator(
-              options.chaos() ? new LocalCluster(directory.path()) : null, options.grafana()),
-          new ProcessTerminator("The whole cluster, which shares this process,"));
+    if (options.processes()) {
+      String script = StartScript.require(StartScript.path(), "--processes");
+      supervisor.start(
+          new Supervisor.Commands(script, options.childArguments(), balancerArguments(config)));
+    } else {
+      supervisor.start(
+          JvmCluster.start(
+              config,
+              options.chaos(),
+              new BalancerInstance.Operator(
+                  options.chaos() ? new LocalCluster(directory.path()) : null, options.grafana()),
+              new ProcessTerminator("The whole cluster, which shares this process,")));
     }
-    String script = StartScript.require(StartScript.path(), "--processes");
-    ProcessCluster cluster =
-        new ProcessCluster(
-            config,
-            directory.configFile(),
-            options.childArguments(),
-            balancerArguments(config),
-            Path.of(script));
-    cluster.start();
-    return cluster;
   }
 
   /** Like {@link #clear}, but first checks the options of the new cluster. */
@@ -246,7 +235,6 @@ public final class UpCommand implements Callable<Integer> {
       ClusterConfig config,
       DataDirectory directory,
       Supervisor supervisor,
-      RunningCluster cluster,
       StopSignals signals,
       long startNanos)
       throws IOException, InterruptedException {
@@ -254,15 +242,13 @@ public final class UpCommand implements Callable<Integer> {
         Readiness.await(
             config,
             READY_TIMEOUT,
-            () ->
-                signals.isRequested()
-                    || (cluster instanceof ProcessCluster children && children.anyEnded()),
+            () -> signals.isRequested() || supervisor.hasChildEnded(),
             terminal::progress);
     if (found.serves()) {
       directory.markBootstrapped();
       RootToken.createMissing(config).ifPresent(terminal::problem);
       long millis = (System.nanoTime() - startNanos) / 1_000_000;
-      ReadyScreen screen = new ReadyScreen(supervisor.writeFile(), directory.path());
+      ReadyScreen screen = new ReadyScreen(supervisor.file(), directory.path());
       if (output.json()) {
         terminal.line(Json.text(screen.document(millis)));
       } else {
@@ -325,12 +311,9 @@ public final class UpCommand implements Callable<Integer> {
                         : "Ctrl-C stops the cluster.")));
   }
 
-  private void stop(RunningCluster cluster, Supervisor supervisor) {
+  private void stop(Supervisor supervisor) {
     long startNanos = System.nanoTime();
-    // Processes started by hand stop first: they transfer their leaderships to nodes that still
-    // run.
-    boolean orderly = supervisor.stopExternal(STOP_BUDGET.dividedBy(2));
-    orderly &= cluster.stop(STOP_BUDGET.minusNanos(System.nanoTime() - startNanos));
+    boolean orderly = supervisor.stop();
     long millis = (System.nanoTime() - startNanos) / 1_000_000;
     LOG.info("event=stopped orderly={} millis={}", orderly, millis);
     if (!output.json()) {

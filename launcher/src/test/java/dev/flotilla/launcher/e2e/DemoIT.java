@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.config.LocalLayout;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -15,9 +18,9 @@ class DemoIT {
   @Test
   void aLeaderDiesNothingIsLostAndAllReplicasHoldTheSame()
       throws IOException, InterruptedException {
+    int port = FreePorts.base();
     TestCluster.Ran ran =
-        TestCluster.run(
-            List.of("demo", "--base-port", Integer.toString(FreePorts.base()), "-o", "json"));
+        TestCluster.run(List.of("demo", "--base-port", Integer.toString(port), "-o", "json"));
     assertThat(ran.exitCode()).as(ran.output()).isEqualTo(ExitCode.DONE);
     assertThat(ran.output().lines()).hasSize(1);
     JsonNode found = JsonMapper.builder().build().readTree(ran.output());
@@ -30,5 +33,7 @@ class DemoIT {
       assertThat(group.path("same")).as(group.toString()).hasSize(3);
       assertThat(group.path("differing")).as(group.toString()).isEmpty();
     }
+    // A process that outlived the demo would still hold its ports.
+    Preflight.requireFreePorts(new LocalLayout(port, 3, 3).config("demo", Path.of("")));
   }
 }

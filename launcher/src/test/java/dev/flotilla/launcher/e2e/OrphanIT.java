@@ -9,18 +9,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of children whose supervisor was killed. */
+/** No process of a local cluster outlives its launcher, whoever asked for the process. */
 class OrphanIT {
   @TempDir private Path directory;
 
   @Test
   void childrenEndByThemselvesWhenTheirSupervisorIsKilled() throws IOException {
-    try (TestCluster cluster =
-        TestCluster.start(
-            directory.resolve("data"), "--processes", "--groups", "1", "--nodes-per-group", "1")) {
+    try (TestCluster cluster = startOneNode()) {
       ProcessFile file = cluster.file();
       List<Long> children = new ArrayList<>();
       file.nodes().forEach(node -> children.add(node.pid()));
@@ -36,5 +35,48 @@ class OrphanIT {
       cluster.up();
       assertThat(cluster.file().launcherPid()).isNotEqualTo(file.launcherPid());
     }
+  }
+
+  @Test
+  void restartedAndJoinedNodesEndWhenTheLauncherIsKilled() throws Exception {
+    try (TestCluster cluster = startOneNode()) {
+      cluster.join("n2", "g1");
+      assertThat(cluster.command("chaos", "restart", "n1").exitCode()).isZero();
+      cluster.awaitListed("n2");
+      cluster.awaitLeaderOf("g1");
+      cluster.killSupervisor();
+      Awaitility.await("no process left")
+          .atMost(Duration.ofSeconds(20))
+          .untilAsserted(() -> assertThat(processes()).isEmpty());
+    }
+  }
+
+  @Test
+  void nodesThatAreStartingOrPausedAreGoneWhenTheLauncherHasStopped() throws Exception {
+    try (TestCluster cluster = startOneNode()) {
+      cluster.join("n2", "g1");
+      cluster.awaitListed("n2");
+      assertThat(cluster.command("chaos", "pause", "n2").exitCode()).isZero();
+      assertThat(cluster.command("chaos", "restart", "n1").exitCode()).isZero();
+      assertThat(cluster.interrupt()).isZero();
+      assertThat(processes()).isEmpty();
+    }
+  }
+
+  @AfterEach
+  void killWhatIsLeft() {
+    processes().forEach(ProcessHandle::destroyForcibly);
+  }
+
+  private TestCluster startOneNode() throws IOException {
+    return TestCluster.start(
+        directory.resolve("data"), "--processes", "--groups", "1", "--nodes-per-group", "1");
+  }
+
+  /** The processes whose command line names this test's folder. */
+  private List<ProcessHandle> processes() {
+    return ProcessHandle.allProcesses()
+        .filter(process -> process.info().commandLine().orElse("").contains(directory + "/"))
+        .toList();
   }
 }

@@ -1,0 +1,33 @@
+package dev.flotilla.launcher.cluster;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds a process by its id and its command line. The id alone is no proof: ids are reused, and a
+ * zombie counts as alive but has no command line.
+ */
+public final class FlotillaProcess {
+  static final String MAIN = "dev.flotilla.launcher.Main";
+
+  private static final long POLL_MILLIS = 20;
+
+  private FlotillaProcess() {}
+
+  /** The process, if it runs flotilla with these words among its arguments. */
+  public static Optional<ProcessHandle> find(long pid, String... words) {
+    return ProcessHandle.of(pid).filter(process -> runs(process, words));
+  }
+
+  static boolean runs(ProcessHandle process, String... words) {
+    List<String> arguments = process.info().arguments().map(List::of).orElse(List.of());
+    return arguments.contains(MAIN) && arguments.containsAll(List.of(words));
+  }
+
+  /** Returns whether the process ended in time. */
+  public static boolean awaitEnd(ProcessHandle process, Duration timeout)
+      throws InterruptedException {
+    return Poller.SYSTEM.until(() -> !runs(process), timeout, POLL_MILLIS);
+  }
+}

@@ -1,0 +1,45 @@
+package dev.flotilla.launcher.cluster;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The process of a node or balancer.
+ *
+ * @param child null when it was started by hand, so that its exit code is unknown
+ */
+record SupervisedProcess(ProcessHandle handle, @Nullable Process child) {
+
+  /**
+   * Starts a child that ends when this process ends, however it ends: it reads from a pipe whose
+   * other end only this process holds. See {@link dev.flotilla.launcher.node.StopSignals}.
+   */
+  static SupervisedProcess start(List<String> command, ProcessBuilder.Redirect output)
+      throws IOException {
+    ProcessBuilder builder = StartScript.process(new ArrayList<>(command)).redirectOutput(output);
+    builder.command().add("--supervised");
+    builder.environment().put("FLOTILLA_SUPERVISED", "1");
+    Process child = builder.start();
+    return new SupervisedProcess(child.toHandle(), child);
+  }
+
+  boolean isRunning() {
+    return child == null ? FlotillaProcess.runs(handle) : child.isAlive();
+  }
+
+  /** Sends SIGTERM. Returns whether the process stopped cleanly in time. */
+  boolean stop(Duration timeout) throws InterruptedException {
+    if (!isRunning()) {
+      return true;
+    }
+    handle.destroy();
+    return awaitEnd(timeout) && (child == null || child.exitValue() == 0);
+  }
+
+  boolean awaitEnd(Duration timeout) throws InterruptedException {
+    return child == null ? FlotillaProcess.awaitEnd(handle, timeout) : child.waitFor(timeout);
+  }
+}
