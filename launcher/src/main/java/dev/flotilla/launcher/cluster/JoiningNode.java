@@ -14,8 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A node that joins groups of an existing cluster.
@@ -27,7 +25,6 @@ import java.util.regex.Pattern;
 public record JoiningNode(
     String name, List<String> groups, Optional<HostPort> grpc, Optional<HostPort> http) {
   private static final int MAX_PORTS_TRIED = 1_000;
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}?(\\d{1,5})");
 
   /**
    * Adds the node to the directory's cluster file, unless it is there, so that the next start of
@@ -75,8 +72,7 @@ public record JoiningNode(
   }
 
   private Node created(ClusterConfig config) {
-    Matcher matcher = NAME.matcher(name);
-    int id = matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
+    int id = ClusterDocument.isName(name) ? ClusterDocument.idOf(name) : 0;
     if (id < 1 || id > ClusterDocument.MAX_ID) {
       throw CommandFailure.usage(
           ("A node's name is letters, digits, dots and dashes and ends with its number, from 1 to"

@@ -14,23 +14,12 @@ import java.util.Optional;
  * directory's lock, {@code cluster.json} names it, and its command line is flotilla's. The file
  * alone is no proof, because it survives a crash and process ids are reused.
  */
-public final class RunningLauncher {
-  private final Path directory;
-  private final ProcessFile file;
-  private final ProcessHandle process;
-  private final Locks locks;
-
+public record RunningLauncher(
+    Path directory, ProcessFile file, ProcessHandle process, Locks locks) {
   @FunctionalInterface
   public interface Locks {
     /** The holder's process id from the lock file; empty when the lock is free. */
     Optional<String> holderOf(Path directory) throws IOException;
-  }
-
-  private RunningLauncher(Path directory, ProcessFile file, ProcessHandle process, Locks locks) {
-    this.directory = directory;
-    this.file = file;
-    this.process = process;
-    this.locks = locks;
   }
 
   /**
@@ -86,25 +75,8 @@ public final class RunningLauncher {
         || Arrays.asList(arguments.get()).contains(FlotillaProcess.MAIN);
   }
 
-  public ProcessFile file() {
-    return file;
-  }
-
   public long pid() {
     return process.pid();
-  }
-
-  /**
-   * Sends SIGTERM, which has the same effect as Ctrl-C.
-   *
-   * @return false when the operating system refuses
-   */
-  public boolean terminate() {
-    return process.destroy();
-  }
-
-  public boolean kill() {
-    return process.destroyForcibly();
   }
 
   /** Whether the process has ended. A zombie counts as alive, but has released its lock. */

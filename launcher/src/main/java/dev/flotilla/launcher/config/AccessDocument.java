@@ -53,12 +53,12 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       @Setting List<String> read,
       @Setting List<String> write) {}
 
-  AccessTable toTable(SettingOrigins origins) {
+  AccessTable toTable() {
     AccessTable.Builder table = AccessTable.newBuilder().setEnabled(true);
     Set<String> roleNames = new HashSet<>(Set.of(ROOT));
     for (RoleEntry role : roles) {
       if (!roleNames.add(role.name)) {
-        throw origins.error("roles." + role.name, "given twice, or the built-in role");
+        throw new InvalidSetting("roles." + role.name, "given twice, or the built-in role");
       }
       table.addRoles(role(role));
     }
@@ -66,9 +66,9 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
     for (UserEntry user : users) {
       String path = "users." + user.name;
       if (!userNames.add(user.name)) {
-        throw origins.error(path, "given twice");
+        throw new InvalidSetting(path, "given twice");
       }
-      table.addUsers(user(user, roleNames, path, origins));
+      table.addUsers(user(user, roleNames, path));
     }
     return table.build();
   }
@@ -90,13 +90,12 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
         .setRangeEnd(KeyInterval.afterPrefix(start));
   }
 
-  private static User user(
-      UserEntry entry, Set<String> roleNames, String path, SettingOrigins origins) {
+  private static User user(UserEntry entry, Set<String> roleNames, String path) {
     User.Builder user =
         User.newBuilder().setName(entry.name).setOperationsPerSecond(entry.operationsPerSecond);
     for (String role : entry.roles) {
       if (!roleNames.contains(role)) {
-        throw origins.error(
+        throw new InvalidSetting(
             path + ".roles", "there is no role " + role + DidYouMean.hint(role, roleNames));
       }
       user.addRoles(role);
@@ -104,7 +103,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
     for (String token : entry.tokens) {
       var hash = TOKEN.matcher(token);
       if (!hash.matches()) {
-        throw origins.error(
+        throw new InvalidSetting(
             path + ".tokens", "expected sha256: and 64 hex digits, as sha256sum prints them");
       }
       user.addTokenHashes(ByteString.copyFrom(HexFormat.of().parseHex(hash.group(1))));

@@ -52,12 +52,9 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   }
 
   static AccessRules parse(Path file, String text) {
-    String name = file.toString();
-    SettingOrigins origins = new SettingOrigins(name);
     return new AccessRules(
-        new ConfigBinder(YamlTree.parse(name, text), Overrides.none(), origins)
-            .bind(AccessDocument.class)
-            .toTable(origins));
+        new ConfigBinder(new YamlTree(file.toString(), text), Path.of(""), Overrides.none())
+            .bind(AccessDocument.class, AccessDocument::toTable));
   }
 
   @Override

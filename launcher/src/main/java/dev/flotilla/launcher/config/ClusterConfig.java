@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.config;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
 import dev.flotilla.balancer.access.JwtOptions;
@@ -8,6 +9,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.tls.CertificateFiles;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -54,25 +56,28 @@ public record ClusterConfig(
   }
 
   /**
-   * Where a process finds its certificates.
+   * Where a process finds its certificates. A file that is null has its default name in the
+   * directory.
    *
-   * @param directory absolute default location of the files
-   * @param authorities the certificate authorities to trust
-   * @param certificate this process's certificate; null = {@code NAME.crt} in the directory
-   * @param key its private key; null = {@code NAME.key} in the directory
-   * @param revoked list of revoked certificates
+   * @param ca the certificate authorities to trust; default {@code ca.crt}
+   * @param certificate this process's certificate; default {@code NAME.crt}
+   * @param key its private key; default {@code NAME.key}
+   * @param crl list of revoked certificates; default {@code ca.crl}
    */
   public record Tls(
-      Path directory,
-      Path authorities,
+      @Setting(Tls.DIRECTORY) Path directory,
+      @Nullable Path ca,
       @Nullable Path certificate,
       @Nullable Path key,
-      Path revoked) {
+      @Nullable Path crl) {
     public static final String DIRECTORY = "tls";
 
     public static Tls in(Path directory) {
-      return new Tls(
-          directory, directory.resolve("ca.crt"), null, null, directory.resolve("ca.crl"));
+      return new Tls(directory, null, null, null, null);
+    }
+
+    public Path authorities() {
+      return orDefault(ca, "ca.crt");
     }
 
     /**
@@ -80,10 +85,14 @@ public record ClusterConfig(
      */
     public CertificateFiles files(String name) {
       return new CertificateFiles(
-          authorities,
-          certificate == null ? directory.resolve(name + ".crt") : certificate,
-          key == null ? directory.resolve(name + ".key") : key,
-          revoked);
+          authorities(),
+          orDefault(certificate, name + ".crt"),
+          orDefault(key, name + ".key"),
+          orDefault(crl, "ca.crl"));
+    }
+
+    private Path orDefault(@Nullable Path file, String name) {
+      return file == null ? directory.resolve(name) : file;
     }
   }
 
@@ -117,36 +126,60 @@ public record ClusterConfig(
   public record Namespace(String group, Endpoint etcd) {}
 
   /**
+   * The trusted issuer of JSON Web Tokens; see {@link JwtOptions}.
+   *
+   * @param keys file or HTTPS URL of the issuer's JWK set
+   */
+  public record JwtSection(
+      String issuer, String audience, URI keys, @Setting("roles") String rolesClaim) {}
+
+  /**
    * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
    * @param namespaces additional etcd API ports, for other groups
    * @param hostNames the balancer's public host names; private names are always accepted
    * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
    * @param access file with users and roles; null = they are in the cluster
    * @param jwt how to verify JSON Web Tokens; null = they are rejected
-   * @param audit what to log besides denials and administrative actions
+   * @param audit what to log besides denials and administrative actions; null = nothing
+   * @param auditRequired whether an action is refused when it cannot be logged
    */
   public record Balancer(
-      Endpoint http,
+      @Setting("127.0.0.1:8080") Endpoint http,
       @Nullable Endpoint etcd,
-      List<Namespace> namespaces,
-      List<String> hostNames,
-      List<String> proxies,
+      @Setting List<Namespace> namespaces,
+      @Setting List<String> hostNames,
+      @Setting List<String> proxies,
       @Nullable Path access,
-      @Nullable JwtOptions jwt,
-      AuditTrail.Options audit) {
+      @Nullable JwtSection jwt,
+      AuditTrail.@Nullable Operations audit,
+      @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean auditRequired) {
+    public Balancer {
+      hostNames = hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+    }
+
     public static Balancer of(Endpoint http) {
-      return new Balancer(
-          http, null, List.of(), List.of(), List.of(), null, null, AuditTrail.Options.DEFAULT);
+      return new Balancer(http, null, List.of(), List.of(), List.of(), null, null, null, false);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
-      return new Balancer(http, address, namespaces, hostNames, proxies, access, jwt, audit);
+      return at(http, address);
     }
 
-    /** These settings with the addresses of another balancer. */
-    Balancer at(Balancer other) {
+    /** These settings with other addresses. */
+    Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd) {
       return new Balancer(
-          other.http, other.etcd, namespaces, hostNames, proxies, access, jwt, audit);
+          newHttp, newEtcd, namespaces, hostNames, proxies, access, jwt, audit, auditRequired);
+    }
+
+    public @Nullable JwtOptions jwtOptions() {
+      return jwt == null
+          ? null
+          : new JwtOptions(jwt.issuer, jwt.audience, jwt.keys, jwt.rolesClaim);
+    }
+
+    public AuditTrail.Options auditOptions() {
+      return new AuditTrail.Options(
+          audit == null ? AuditTrail.Operations.NONE : audit, auditRequired);
     }
 
     public HostPort listen() {

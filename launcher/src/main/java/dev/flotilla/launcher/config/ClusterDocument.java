@@ -1,7 +1,6 @@
 package dev.flotilla.launcher.config;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.config.ClusterConfig.Endpoint;
@@ -15,12 +14,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterDocument(
     String cluster,
-    @Nullable String dataDir,
+    @Nullable Path dataDir,
     @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean bootstrap,
     List<GroupEntry> groups,
     List<NodeEntry> nodes,
-    Balancer balancer,
+    ClusterConfig.Balancer balancer,
     @Setting("loopback") ClusterConfig.Admin admin,
     @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean insecure,
-    @Nullable TlsFiles tls,
+    ClusterConfig.@Nullable Tls tls,
     Timings timings,
     Limits limits,
     Reads reads) {
@@ -78,46 +76,6 @@ public record ClusterDocument(
       @Nullable String directory,
       @Setting List<String> join) {}
 
-  public record Balancer(
-      @Setting("127.0.0.1:8080") Endpoint http,
-      @Nullable Endpoint etcd,
-      @Setting List<Namespace> namespaces,
-      @Setting List<String> hostNames,
-      @Setting List<String> proxies,
-      @Nullable String access,
-      @Nullable JwtSection jwt,
-      AuditTrail.@Nullable Operations audit,
-      @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean auditRequired) {
-
-    public static Balancer of(ClusterConfig.Balancer config, Path base) {
-      return new Balancer(
-          config.http(),
-          config.etcd(),
-          config.namespaces(),
-          config.hostNames(),
-          config.proxies(),
-          config.access() == null ? null : relative(base, config.access()),
-          config.jwt() == null ? null : JwtSection.of(config.jwt(), base),
-          config.audit().operations() == AuditTrail.Operations.NONE
-              ? null
-              : config.audit().operations(),
-          config.audit().required());
-    }
-
-    ClusterConfig.Balancer toConfig(Path base, SettingOrigins origins) {
-      return new ClusterConfig.Balancer(
-          reachable(http, "balancer.http", origins),
-          etcd,
-          namespaces,
-          hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList(),
-          proxies,
-          access == null ? null : base.resolve(access).normalize(),
-          jwt == null ? null : jwt.toOptions(base, origins),
-          new AuditTrail.Options(
-              audit == null ? AuditTrail.Operations.NONE : audit, auditRequired));
-    }
-  }
-
   static ClusterDocument of(ClusterConfig config) {
     return new ClusterDocument(
         config.clusterId(),
@@ -131,67 +89,63 @@ public record ClusterDocument(
                     node.id(),
                     node.grpc(),
                     node.http(),
-                    relative(config.directory(), node.directory()),
+                    ClusterYaml.relative(node.directory(), config.directory()),
                     node.joins().stream().map(config::groupName).toList()))
             .toList(),
-        Balancer.of(config.balancer(), config.directory()),
+        config.balancer(),
         config.security().admin(),
         config.security().insecure(),
-        TlsFiles.of(config),
+        config.security().tls(),
         config.tuning().timings(),
         config.tuning().limits(),
         config.tuning().reads());
-  }
-
-  static String relative(Path base, Path folder) {
-    return (folder.startsWith(base) ? base.relativize(folder) : folder).toString();
   }
 
   /**
    * Validates what spans several records: names and ids are unique, groups name existing nodes, and
    * no two sockets share an address.
    *
-   * @param base the folder that relative paths refer to
+   * @param base the data directory, unless the file names one
    */
-  ClusterConfig toConfig(Path base, SettingOrigins origins) {
-    checkName(cluster, "cluster", origins);
-    Path directory = dataDir == null ? base : base.resolve(dataDir).normalize();
+  ClusterConfig toConfig(Path base) {
+    checkName(cluster, "cluster");
+    Path directory = dataDir == null ? base : dataDir;
     Map<String, Integer> nodeIds = new LinkedHashMap<>();
     for (NodeEntry node : nodes) {
-      addId(nodeIds, node.name, node.id, "nodes", origins);
+      addId(nodeIds, node.name, node.id, "nodes");
     }
     Map<String, Integer> groupIds = new LinkedHashMap<>();
     List<Group> allGroups = new ArrayList<>();
     for (GroupEntry group : groups) {
       String path = "groups." + group.name;
-      int id = addId(groupIds, group.name, group.id, "groups", origins);
-      List<Integer> members = ids(group.nodes, nodeIds, "node", path + ".nodes", origins);
+      int id = addId(groupIds, group.name, group.id, "groups");
+      List<Integer> members = ids(group.nodes, nodeIds, "node", path + ".nodes");
       if (members.isEmpty()) {
-        throw origins.error(path + ".nodes", "expected at least one node");
+        throw new InvalidSetting(path + ".nodes", "expected at least one node");
       }
       GroupKind kind = group.kind == null ? GroupKind.KV : group.kind;
       if (kind != GroupKind.KV && group.weight != null) {
-        throw origins.error(
+        throw new InvalidSetting(
             path + ".weight", "only groups of the kind kv share the hash ring; remove it");
       }
       int weight = kind != GroupKind.KV ? 0 : group.weight == null ? 1 : group.weight;
       allGroups.add(new Group(id, group.name, kind, weight, members));
     }
     if (allGroups.stream().noneMatch(group -> group.kind() == GroupKind.KV)) {
-      throw origins.error("groups", "expected at least one group of the kind kv");
+      throw new InvalidSetting("groups", "expected at least one group of the kind kv");
     }
     if (allGroups.stream().noneMatch(Group::isMeta)) {
-      allGroups.add(meta(allGroups, groupIds, origins));
+      allGroups.add(meta(allGroups, groupIds));
       groupIds.put(GroupView.META, LocalLayout.META_ID); // later nodes may join it
     }
     List<Node> allNodes = new ArrayList<>();
     for (NodeEntry node : nodes) {
       String path = "nodes." + node.name;
       int id = nodeIds.getOrDefault(node.name, 0);
-      List<Integer> joins = ids(node.join, groupIds, "group", path + ".join", origins);
+      List<Integer> joins = ids(node.join, groupIds, "group", path + ".join");
       for (Group group : allGroups) {
         if (joins.contains(group.id()) && group.nodes().contains(id)) {
-          throw origins.error(
+          throw new InvalidSetting(
               path + ".join",
               group.name() + " began with " + node.name + "; join is for nodes that come later");
         }
@@ -200,8 +154,8 @@ public record ClusterDocument(
           new Node(
               id,
               node.name,
-              reachable(node.grpc, path + ".grpc", origins),
-              reachable(http(node, origins), path + ".http", origins),
+              node.grpc,
+              http(node),
               directory.resolve(node.directory == null ? node.name : node.directory).normalize(),
               joins));
     }
@@ -212,17 +166,17 @@ public record ClusterDocument(
             bootstrap,
             allGroups,
             allNodes,
-            balancer.toConfig(base, origins),
-            new ClusterConfig.Security(admin, insecure, tls == null ? null : tls.toConfig(base)),
+            balancer,
+            new ClusterConfig.Security(admin, insecure, tls),
             new Tuning(timings, limits, reads));
-    checkEtcdPorts(config, origins);
-    rejectSharedAddresses(config, origins);
+    checkEtcdPorts(config);
+    checkAddresses(config);
     return config;
   }
 
-  private static void checkEtcdPorts(ClusterConfig config, SettingOrigins origins) {
+  private static void checkEtcdPorts(ClusterConfig config) {
     if (config.balancer().etcd() != null && config.etcdGroup().isEmpty()) {
-      throw origins.error("balancer.etcd", "there is no group of the kind mvcc to serve");
+      throw new InvalidSetting("balancer.etcd", "there is no group of the kind mvcc to serve");
     }
     Set<String> named = new HashSet<>();
     for (Namespace namespace : config.balancer().namespaces()) {
@@ -232,29 +186,27 @@ public record ClusterDocument(
           .group(name)
           .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
           .isEmpty()) {
-        throw origins.error(
+        throw new InvalidSetting(
             path, "expected a group of the kind mvcc other than meta, found " + name);
       }
       if (!named.add(name)) {
-        throw origins.error(path, name + " is named twice");
+        throw new InvalidSetting(path, name + " is named twice");
       }
     }
-    config.etcdPorts().forEach((path, port) -> reachable(port.etcd(), path, origins));
   }
 
   /**
    * The default {@code meta} group, on the nodes of the group with the lowest id. The choice
    * depends on ids, so that reordering the file does not move {@code meta} away from its data.
    */
-  private static Group meta(
-      List<Group> groups, Map<String, Integer> groupIds, SettingOrigins origins) {
+  private static Group meta(List<Group> groups, Map<String, Integer> groupIds) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {
       if (group.getKey().equals(GroupView.META)) {
-        throw origins.error(
+        throw new InvalidSetting(
             "groups.meta.kind", "the group meta is the control plane's and has the kind mvcc");
       }
       if (group.getValue() == LocalLayout.META_ID) {
-        throw origins.error(
+        throw new InvalidSetting(
             "groups." + group.getKey() + ".id",
             LocalLayout.META_ID + " is the id of the group meta, unless the file gives it another");
       }
@@ -269,9 +221,13 @@ public record ClusterDocument(
     return number.find() ? Integer.parseInt(number.group()) : 0;
   }
 
-  private static void checkName(String name, String path, SettingOrigins origins) {
-    if (!NAME.matcher(name).matches()) {
-      throw origins.error(
+  public static boolean isName(String text) {
+    return NAME.matcher(text).matches();
+  }
+
+  private static void checkName(String name, String path) {
+    if (!isName(name)) {
+      throw new InvalidSetting(
           path, "expected a name of letters, digits, dots and dashes, found \"" + name + "\"");
     }
   }
@@ -281,92 +237,80 @@ public record ClusterDocument(
    * cannot serve as id: logs and votes contain ids, which must survive a reordered file.
    */
   private static int addId(
-      Map<String, Integer> ids,
-      String name,
-      @Nullable Integer given,
-      String list,
-      SettingOrigins origins) {
+      Map<String, Integer> ids, String name, @Nullable Integer given, String list) {
     String path = list + "." + name;
-    checkName(name, path + ".name", origins);
+    checkName(name, path + ".name");
     int id = given != null ? given : idOf(name);
     if (id < 1 || id > MAX_ID) {
-      throw origins.error(
+      throw new InvalidSetting(
           path + ".id",
           given != null
               ? "expected a whole number from 1 to " + MAX_ID + ", found " + given
               : "missing, and the name ends with no number from 1 to " + MAX_ID);
     }
     if (ids.containsKey(name)) {
-      throw origins.error(path + ".name", name + " is used twice");
+      throw new InvalidSetting(path + ".name", name + " is used twice");
     }
-    Optional<String> other =
-        ids.entrySet().stream().filter(e -> e.getValue() == id).map(Map.Entry::getKey).findFirst();
-    if (other.isPresent()) {
-      throw origins.error(path + ".id", id + " is also the id of " + other.get());
+    for (Map.Entry<String, Integer> other : ids.entrySet()) {
+      if (other.getValue() == id) {
+        throw new InvalidSetting(path + ".id", id + " is also the id of " + other.getKey());
+      }
     }
     ids.put(name, id);
     return id;
   }
 
   private static List<Integer> ids(
-      List<String> names,
-      Map<String, Integer> known,
-      String what,
-      String path,
-      SettingOrigins origins) {
+      List<String> names, Map<String, Integer> known, String what, String path) {
     List<Integer> ids = new ArrayList<>();
     for (String name : names) {
       Integer id = known.get(name);
       if (id == null) {
-        throw origins.error(
+        throw new InvalidSetting(
             path, "there is no " + what + " " + name + DidYouMean.hint(name, known.keySet()));
       }
       if (ids.contains(id)) {
-        throw origins.error(path, name + " is named twice");
+        throw new InvalidSetting(path, name + " is named twice");
       }
       ids.add(id);
     }
     return List.copyOf(ids);
   }
 
-  private static Endpoint http(NodeEntry node, SettingOrigins origins) {
+  private static Endpoint http(NodeEntry node) {
     if (node.http != null) {
       return node.http;
     }
     HostPort grpc = node.grpc.listen();
     int port = grpc.port() + LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
     if (port > 65_535) {
-      throw origins.error(
+      throw new InvalidSetting(
           "nodes." + node.name + ".grpc",
           "port " + grpc.port() + " leaves no room for the HTTP port; name http as well");
     }
     return Endpoint.of(new HostPort(grpc.host(), port));
   }
 
-  private static Endpoint reachable(Endpoint endpoint, String path, SettingOrigins origins) {
-    if (endpoint.advertise().isWildcard()) {
-      throw origins.error(
-          path,
-          "others cannot dial "
-              + endpoint.advertise()
-              + "; name under advertise the address they should use");
-    }
-    return endpoint;
-  }
-
-  private static void rejectSharedAddresses(ClusterConfig config, SettingOrigins origins) {
-    Map<String, HostPort> sockets = new LinkedHashMap<>();
+  /** Others must be able to dial every advertised address, and reach only one socket there. */
+  private static void checkAddresses(ClusterConfig config) {
+    Map<String, Endpoint> sockets = new LinkedHashMap<>();
     for (Node node : config.nodes()) {
-      sockets.put("nodes." + node.name() + ".grpc", node.grpc().advertise());
-      sockets.put("nodes." + node.name() + ".http", node.http().advertise());
+      sockets.put("nodes." + node.name() + ".grpc", node.grpc());
+      sockets.put("nodes." + node.name() + ".http", node.http());
     }
-    sockets.put("balancer.http", config.balancer().advertise());
-    config.etcdPorts().forEach((path, port) -> sockets.put(path, port.etcd().advertise()));
-    Map<HostPort, String> owners = new LinkedHashMap<>();
-    sockets.forEach((path, address) -> {
+    sockets.put("balancer.http", config.balancer().http());
+    config.etcdPorts().forEach((path, port) -> sockets.put(path, port.etcd()));
+    Map<HostPort, String> owners = new HashMap<>();
+    sockets.forEach((path, socket) -> {
+      HostPort address = socket.advertise();
+      if (address.isWildcard()) {
+        throw new InvalidSetting(
+            path,
+            "others cannot dial " + address + "; name under advertise the address they should use");
+      }
       String other = owners.putIfAbsent(address, path);
       if (other != null) {
-        throw origins.error(path, address + " is also the address of " + other);
+        throw new InvalidSetting(path, address + " is also the address of " + other);
       }
     });
   }

@@ -4,12 +4,14 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.config.external.PeersDocument;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationContext;
@@ -17,10 +19,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.SerializationContext;
-import tools.jackson.databind.deser.std.StdDeserializer;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.node.ObjectNode;
-import tools.jackson.databind.ser.std.StdSerializer;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 import tools.jackson.dataformat.yaml.YAMLWriteFeature;
 
@@ -35,6 +38,9 @@ public final class ClusterYaml {
       "# bootstrap: the groups are new, and nodes without data initialise them. Removed once they"
           + " have.\n";
 
+  /** The attribute of a reader or writer that holds the folder that relative paths refer to. */
+  static final String BASE = "base";
+
   static final YAMLMapper MAPPER =
       YAMLMapper.builder()
           .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
@@ -43,7 +49,7 @@ public final class ClusterYaml {
               included -> included.withValueInclusion(JsonInclude.Include.NON_EMPTY))
           .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER, YAMLWriteFeature.SPLIT_LINES)
           .enable(YAMLWriteFeature.MINIMIZE_QUOTES)
-          .addModule(units())
+          .addModule(values())
           .build();
 
   private ClusterYaml() {}
@@ -68,13 +74,12 @@ public final class ClusterYaml {
    * @param base the folder that relative paths refer to
    */
   public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
-    YamlTree.Parsed file = YamlTree.parse(name, text);
+    YamlTree file = new YamlTree(name, text);
     expandTlsSection(file.root());
-    SettingOrigins origins = new SettingOrigins(name);
-    ConfigBinder binder = new ConfigBinder(file, overrides, origins);
+    ConfigBinder binder = new ConfigBinder(file, base, overrides);
     return file.root().has("peers")
-        ? binder.bind(PeersDocument.class).toCluster().toConfig(base, origins)
-        : binder.bind(ClusterDocument.class).toConfig(base, origins);
+        ? binder.bind(PeersDocument.class, peers -> peers.toCluster().toConfig(base))
+        : binder.bind(ClusterDocument.class, cluster -> cluster.toConfig(base));
   }
 
   /**
@@ -97,69 +102,87 @@ public final class ClusterYaml {
 
   /** The record with the default of every key. */
   static <T> T defaults(Class<T> type) {
-    return new ConfigBinder(YamlTree.parse("", "{}"), Overrides.none(), new SettingOrigins(""))
-        .bind(type);
+    return new ConfigBinder(new YamlTree("", "{}"), Path.of(""), Overrides.none())
+        .bind(type, Function.identity());
   }
 
   /** The file's text. Parsing it returns the same configuration. */
   public static String write(ClusterConfig config) {
     return HEADER
         + (config.bootstrap() ? BOOTSTRAP : "")
-        + MAPPER.writeValueAsString(ClusterDocument.of(config));
+        + MAPPER
+            .writer()
+            .withAttribute(BASE, config.directory())
+            .writeValueAsString(ClusterDocument.of(config));
   }
 
-  /** In the file, a duration has a unit and a {@code long} is a size. */
-  private static SimpleModule units() {
+  /**
+   * The values that the file holds as text. A duration has a unit, and a {@code long} is a size.
+   */
+  private static SimpleModule values() {
     SimpleModule module = new SimpleModule();
-    module.addSerializer(Duration.class, new AsText<>(Duration.class, Units::formatDuration));
-    module.addSerializer(Long.TYPE, new AsText<>(Long.class, Units::formatBytes));
-    module.addSerializer(HostPort.class, new AsText<>(HostPort.class, HostPort::toString));
-    module.addSerializer(GroupKind.class, new AsText<>(GroupKind.class, GroupKind::text));
-    module.addDeserializer(
-        GroupKind.class,
-        new FromText<>(
-            GroupKind.class,
-            text ->
-                Arrays.stream(GroupKind.values())
-                    .filter(kind -> kind.text().equals(text))
-                    .findFirst()));
-    module.addDeserializer(HostPort.class, new FromText<>(HostPort.class, HostPort::parse));
-    module.addDeserializer(
+    add(
+        module,
         Duration.class,
-        new FromText<>(
-            Duration.class, text -> Units.parseDuration(text).filter(Duration::isPositive)));
-    module.addDeserializer(Long.TYPE, new FromText<>(Long.class, Units::parseBytes));
+        (text, _) -> Units.parseDuration(text).filter(Duration::isPositive),
+        (duration, _) -> Units.formatDuration(duration));
+    add(module, long.class, (text, _) -> Units.parseBytes(text), (n, _) -> Units.formatBytes(n));
+    add(module, HostPort.class, (text, _) -> HostPort.parse(text), (at, _) -> at.toString());
+    add(
+        module,
+        GroupKind.class,
+        (text, _) -> Stream.of(GroupKind.values()).filter(k -> k.text().equals(text)).findFirst(),
+        (kind, _) -> kind.text());
+    add(
+        module,
+        Path.class,
+        (text, base) -> Optional.of(base.resolve(text).normalize()),
+        ClusterYaml::relative);
+    add(
+        module,
+        URI.class,
+        ClusterYaml::fileOrHttps,
+        (uri, base) ->
+            "file".equals(uri.getScheme()) ? relative(Path.of(uri), base) : uri.toString());
     return module;
   }
 
-  private static final class AsText<T> extends StdSerializer<T> {
-    private final Function<T, String> format;
-
-    AsText(Class<T> type, Function<T, String> format) {
-      super(type);
-      this.format = format;
-    }
-
-    @Override
-    public void serialize(T value, JsonGenerator out, SerializationContext context) {
-      out.writeString(format.apply(value));
-    }
+  /** Paths inside the base are written relative to it, so that the folder can move. */
+  static String relative(Path path, Path base) {
+    String text = (path.startsWith(base) ? base.relativize(path) : path).toString();
+    return text.isEmpty() ? "." : text;
   }
 
-  private static final class FromText<T> extends StdDeserializer<T> {
-    private final Function<String, Optional<T>> parse;
+  /** Rejects plain HTTP, because an attacker on the network could substitute the content. */
+  private static Optional<URI> fileOrHttps(String text, Path base) {
+    return text.contains("://")
+        ? Optional.of(text).filter(url -> url.startsWith("https://")).map(URI::create)
+        : Optional.of(base.resolve(text).normalize().toUri());
+  }
 
-    FromText(Class<T> type, Function<String, Optional<T>> parse) {
-      super(type);
-      this.parse = parse;
-    }
-
-    @Override
-    public T deserialize(JsonParser parser, DeserializationContext context) {
-      String text = String.valueOf(parser.getValueAsString());
-      return parse
-          .apply(text)
-          .orElseThrow(() -> context.weirdStringException(text, handledType(), "no such unit"));
-    }
+  /** Both functions get the {@link #BASE} as their second argument. */
+  private static <T> void add(
+      SimpleModule module,
+      Class<T> type,
+      BiFunction<String, Path, Optional<T>> parse,
+      BiFunction<T, Path, String> format) {
+    module.addSerializer(
+        type,
+        new ValueSerializer<T>() {
+          @Override
+          public void serialize(T value, JsonGenerator out, SerializationContext context) {
+            out.writeString(format.apply(value, (Path) context.getAttribute(BASE)));
+          }
+        });
+    module.addDeserializer(
+        type,
+        new ValueDeserializer<T>() {
+          @Override
+          public T deserialize(JsonParser parser, DeserializationContext context) {
+            return Optional.ofNullable(parser.getValueAsString())
+                .flatMap(text -> parse.apply(text, (Path) context.getAttribute(BASE)))
+                .orElseThrow(() -> MismatchedInputException.from(parser, type, "invalid value"));
+          }
+        });
   }
 }

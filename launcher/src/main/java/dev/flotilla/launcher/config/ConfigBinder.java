@@ -2,6 +2,8 @@ package dev.flotilla.launcher.config;
 
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
+import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -9,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,93 +29,126 @@ import tools.jackson.databind.node.StringNode;
  */
 final class ConfigBinder {
   private static final Map<Class<?>, String> FORMS =
-      Map.of(
-          Duration.class, Units.DURATION_FORM,
-          long.class, Units.BYTES_FORM,
-          int.class, "a whole number",
-          Integer.class, "a whole number",
-          boolean.class, "true or false",
-          HostPort.class, "an address such as 127.0.0.1:7001",
-          ClusterConfig.Endpoint.class, "an address such as 127.0.0.1:7001",
-          String.class, "a text",
-          List.class, "a list");
+      Map.ofEntries(
+          Map.entry(Duration.class, Units.DURATION_FORM),
+          Map.entry(long.class, Units.BYTES_FORM),
+          Map.entry(int.class, "a whole number"),
+          Map.entry(Integer.class, "a whole number"),
+          Map.entry(boolean.class, "true or false"),
+          Map.entry(HostPort.class, "an address such as 127.0.0.1:7001"),
+          Map.entry(ClusterConfig.Endpoint.class, "an address such as 127.0.0.1:7001"),
+          Map.entry(String.class, "a text"),
+          Map.entry(Path.class, "a path"),
+          Map.entry(URI.class, "a file or an https:// URL"),
+          Map.entry(List.class, "a list"));
 
   private static final Predicate<String> WHOLE = Pattern.compile("-?\\d{1,18}").asMatchPredicate();
 
-  private final YamlTree.Parsed file;
+  private final YamlTree file;
+  private final Path base;
   private final Overrides overrides;
-  private final SettingOrigins origins;
 
-  ConfigBinder(YamlTree.Parsed file, Overrides overrides, SettingOrigins origins) {
+  /**
+   * The source of each key's value, by paths such as {@code nodes.n1.grpc}: a line of the file, a
+   * flag or an environment variable. A missing key has the origin of its section.
+   */
+  private final Map<String, String> origins = new TreeMap<>();
+
+  /**
+   * @param base the folder that relative paths refer to
+   */
+  ConfigBinder(YamlTree file, Path base, Overrides overrides) {
     this.file = file;
+    this.base = base;
     this.overrides = overrides;
-    this.origins = origins;
   }
 
-  <T> T bind(Class<T> type) {
+  /**
+   * @param convert turns the record into the result; may throw {@link InvalidSetting}
+   */
+  <T, R> R bind(Class<T> type, Function<T, R> convert) {
     ObjectNode root = file.root();
-    String where = file.origins().getOrDefault(root, "");
-    complete(root, type, "", where);
-    overrides.rejectUnknownFlags(origins.paths());
-    check(root, type, "");
+    complete(root, type, "", file.originOf(root, ""));
+    overrides.rejectUnknownFlags(origins.keySet());
     try {
-      return ClusterYaml.MAPPER.treeToValue(root, type);
+      check(root, type, "");
+      return convert.apply(
+          ClusterYaml.MAPPER
+              .reader()
+              .withAttribute(ClusterYaml.BASE, base)
+              .treeToValue(root, type));
     } catch (JacksonException e) {
       throw invalid(root, type, e);
+    } catch (InvalidSetting e) {
+      throw error(e.key, e.problem);
     }
   }
 
-  /** Inserts overrides and defaults into the tree, and records the source of every key. */
-  private void complete(ObjectNode node, Class<?> type, String prefix, String where) {
-    keys(type)
-        .forEach((key, component) -> {
-          String path = prefix + key;
-          JsonNode value = node.get(key);
-          String place = value == null ? where : file.origins().getOrDefault(value, where);
-          Overrides.Value override = overrides.at(path);
-          if (override != null) {
-            place = override.where();
-            value =
-                component.getType() == List.class
-                    ? words(override.text())
-                    : new StringNode(override.text());
-          }
-          origins.put(path, place);
-          if (value == null || (value.isString() && value.stringValue().isEmpty())) {
-            value = defaultOf(component);
-          }
-          if (component.getType() == ClusterConfig.Endpoint.class) {
-            value = endpoint(value, defaultOf(component));
-          }
-          if (isSection(component.getType()) && (value == null || value instanceof ObjectNode)) {
-            ObjectNode section =
-                value == null ? ClusterYaml.MAPPER.createObjectNode() : (ObjectNode) value;
-            complete(section, component.getType(), path + ".", place);
-            if (component.getType() == ClusterConfig.Endpoint.class
-                && section.has("listen")
-                && !section.has("advertise")) {
-              section.set("advertise", section.get("listen"));
-            }
-            value = section.isEmpty() ? null : section;
-          }
-          Class<?> item = itemType(component);
-          if (item != null && value instanceof ArrayNode items) {
-            for (JsonNode element : items) {
-              String itemPlace = file.origins().getOrDefault(element, place);
-              String nameKey = nameKey(item);
-              if (!(element instanceof ObjectNode entry) || !entry.path(nameKey).isString()) {
-                throw new ConfigException(itemPlace, path + ": each item needs the key " + nameKey);
-              }
-              String itemPath = path + "." + entry.get(nameKey).stringValue();
-              complete(entry, item, itemPath + ".", itemPlace);
-            }
-          }
-          if (value == null) {
-            node.remove(key);
-          } else {
-            node.set(key, value);
-          }
-        });
+  private ConfigException error(String path, String problem) {
+    return new ConfigException(origins.getOrDefault(path, file.name()), path + ": " + problem);
+  }
+
+  /**
+   * Inserts overrides and defaults into the tree, and records the source of every key.
+   *
+   * @return whether the section has anything besides defaults
+   */
+  private boolean complete(ObjectNode node, Class<?> type, String prefix, String where) {
+    Map<String, RecordComponent> keys = keys(type);
+    boolean given = !keys.keySet().containsAll(node.propertyNames());
+    for (RecordComponent component : keys.values()) {
+      given |= completeKey(node, component, prefix + key(component), where);
+    }
+    return given;
+  }
+
+  private boolean completeKey(
+      ObjectNode node, RecordComponent component, String path, String where) {
+    Class<?> type = component.getType();
+    JsonNode value = node.get(key(component));
+    String place = file.originOf(value, where);
+    Overrides.Value override = overrides.at(path);
+    if (override != null) {
+      place = override.where();
+      value = type == List.class ? words(override.text()) : new StringNode(override.text());
+    }
+    origins.put(path, place);
+    boolean given = value != null && !(value.isString() && value.stringValue().isEmpty());
+    if (!given) {
+      value = defaultOf(component);
+    }
+    if (type == ClusterConfig.Endpoint.class) {
+      value = endpoint(value, defaultOf(component));
+    }
+    if (isSection(type) && (value == null || value instanceof ObjectNode)) {
+      ObjectNode section = value == null ? node.objectNode() : (ObjectNode) value;
+      given = complete(section, type, path + ".", place);
+      if (type == ClusterConfig.Endpoint.class && section.has("listen")) {
+        section.putIfAbsent("advertise", section.get("listen"));
+      }
+      // Defaults alone must not turn on an optional section such as tls.
+      value = section.isEmpty() || (!given && isOptional(component)) ? null : section;
+    }
+    Class<?> item = itemType(component);
+    if (item != null && value instanceof ArrayNode items) {
+      for (JsonNode element : items) {
+        completeItem(element, item, path, file.originOf(element, place));
+      }
+    }
+    if (value == null) {
+      node.remove(key(component));
+    } else {
+      node.set(key(component), value);
+    }
+    return given;
+  }
+
+  private void completeItem(JsonNode item, Class<?> type, String path, String where) {
+    String nameKey = nameKey(type);
+    if (!(item instanceof ObjectNode entry) || !entry.path(nameKey).isString()) {
+      throw new ConfigException(where, path + ": each item needs the key " + nameKey);
+    }
+    complete(entry, type, path + "." + entry.get(nameKey).stringValue() + ".", where);
   }
 
   private static @Nullable JsonNode defaultOf(RecordComponent component) {
@@ -143,20 +179,20 @@ final class ConfigBinder {
     for (String key : node.propertyNames()) {
       if (!keys.containsKey(key)) {
         throw new ConfigException(
-            file.origins().getOrDefault(node.get(key), ""),
-            prefix
-                + key
-                + ": there is no such key"
-                + DidYouMean.hint(key, keys.keySet())
-                + "; expected one of "
-                + String.join(", ", keys.keySet()));
+            file.originOf(node.get(key), ""),
+            "%s%s: there is no such key%s; expected one of %s"
+                .formatted(
+                    prefix,
+                    key,
+                    DidYouMean.hint(key, keys.keySet()),
+                    String.join(", ", keys.keySet())));
       }
     }
     keys.forEach((key, component) -> {
       JsonNode value = node.get(key);
       Class<?> item = itemType(component);
       if (value == null && !isOptional(component)) {
-        throw origins.error(prefix + key, "missing; expected " + form(component.getType()));
+        throw error(prefix + key, "missing; expected " + form(component.getType()));
       } else if (value instanceof ObjectNode section && isSection(component.getType())) {
         check(section, component.getType(), prefix + key + ".");
       } else if (item != null && value instanceof ArrayNode items) {
@@ -182,7 +218,7 @@ final class ConfigBinder {
     // Text that is not a number passes here and is rejected when the record is created.
     long found = number.orElse(bound(setting.min()));
     if (found < bound(setting.min()) || found > bound(setting.max())) {
-      throw origins.error(
+      throw error(
           path,
           "expected a %s from %s to %s, found %s"
               .formatted(
@@ -219,13 +255,13 @@ final class ConfigBinder {
     }
     if (problem.getCause() instanceof InvalidSetting invalid) {
       String prefix = path.isEmpty() ? "" : path + ".";
-      return origins.error(prefix + invalid.key(), invalid.problem());
+      return error(prefix + invalid.key, invalid.problem);
     }
     String found =
         value instanceof ArrayNode
             ? "a list"
             : value instanceof ObjectNode ? "a mapping" : "\"" + value.asString("") + "\"";
-    return origins.error(path.toString(), "expected " + form(expected) + ", found " + found);
+    return error(path.toString(), "expected " + form(expected) + ", found " + found);
   }
 
   private static String form(Class<?> type) {

@@ -1,27 +1,26 @@
 package dev.flotilla.launcher.config;
 
-/** An invalid value of a key, thrown by the record that contains it. */
+/**
+ * An invalid value of a key, thrown by the record that contains it. {@link ConfigBinder} adds where
+ * the value came from.
+ */
 final class InvalidSetting extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 
-  private final String key;
+  /** The key's path, starting at the record that throws. */
+  final String key;
 
-  private InvalidSetting(String key, String problem) {
-    super(problem);
+  final String problem;
+
+  InvalidSetting(String key, String problem) {
+    super(key + ": " + problem);
     this.key = key;
+    this.problem = problem;
   }
 
   static void unless(boolean valid, String key, String problem) {
     if (!valid) {
       throw new InvalidSetting(key, problem);
     }
-  }
-
-  String key() {
-    return key;
-  }
-
-  String problem() {
-    return String.valueOf(getMessage());
   }
 }

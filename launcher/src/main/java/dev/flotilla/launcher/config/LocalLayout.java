@@ -40,7 +40,11 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
 
   /** A layout in which groups share no nodes. */
   public LocalLayout(int basePort, int groups, int nodesPerGroup) {
-    this(basePort, groups, nodesPerGroup, ownNodes(groups, nodesPerGroup));
+    this(
+        basePort,
+        groups,
+        nodesPerGroup,
+        Math.clamp(groups * (long) nodesPerGroup, 0, Integer.MAX_VALUE));
   }
 
   public LocalLayout {
@@ -69,26 +73,41 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     return CommandFailure.usage(message, "");
   }
 
-  private static int ownNodes(int groups, int nodesPerGroup) {
-    return Math.clamp(groups * (long) nodesPerGroup, 0, Integer.MAX_VALUE);
+  /** The configuration of a new cluster. */
+  public ClusterConfig config(String clusterId, Path directory) {
+    List<Group> all = kvGroups();
+    all.add(new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, spread(1)));
+    all.add(new Group(META_ID, GroupView.META, GroupKind.MVCC, 0, spread(2)));
+    return new ClusterConfig(
+        clusterId,
+        directory,
+        true,
+        all,
+        initialNodes(directory),
+        ClusterConfig.Balancer.of(shifted(BALANCER_PORT)).withEtcd(shifted(ETCD_PORT)),
+        ClusterConfig.Security.LOCAL,
+        Tuning.DEFAULT);
   }
 
-  /**
-   * The configuration of this layout, keeping the stored cluster's MVCC groups and joined nodes.
-   */
+  /** The stored cluster in this layout. It keeps its settings, MVCC groups and joined nodes. */
   public ClusterConfig config(Path directory, ClusterConfig stored) {
-    ClusterConfig config =
-        config(stored.clusterId(), directory, stored.tuning(), stored.groups(GroupKind.MVCC))
-            .withBootstrap(stored.bootstrap())
-            .with(stored.security());
-    config = config.with(stored.balancer().at(config.balancer()));
-    int moved = basePort - stored.balancer().listen().port();
-    for (Node node : stored.nodes()) {
-      if (node.id() > nodes) {
-        config = config.with(moved(node, moved));
-      }
-    }
-    return config;
+    List<Group> allGroups = kvGroups();
+    allGroups.addAll(stored.groups(GroupKind.MVCC));
+    List<Node> allNodes = initialNodes(directory);
+    int by = basePort - stored.balancer().listen().port();
+    stored.nodes().stream()
+        .filter(node -> node.id() > nodes)
+        .forEach(node -> allNodes.add(moved(node, by)));
+    Endpoint etcd = stored.etcdGroup().isEmpty() ? null : shifted(ETCD_PORT);
+    return new ClusterConfig(
+        stored.clusterId(),
+        directory,
+        stored.bootstrap(),
+        allGroups,
+        allNodes,
+        stored.balancer().at(shifted(BALANCER_PORT), etcd),
+        stored.security(),
+        stored.tuning());
   }
 
   /** Shifts a joined node's ports along with the base port, if both are on 127.0.0.1. */
@@ -109,13 +128,6 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     return endpoint.equals(loopback(endpoint.listen().port()));
   }
 
-  /** The configuration of a new cluster. */
-  public ClusterConfig config(String clusterId, Path directory) {
-    Group etcd = new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, spread(1));
-    Group meta = new Group(META_ID, GroupView.META, GroupKind.MVCC, 0, spread(2));
-    return config(clusterId, directory, Tuning.DEFAULT, List.of(etcd, meta));
-  }
-
   /** Picks evenly spaced node ids, so that the nodes belong to different KV groups. */
   private List<Integer> spread(int first) {
     int size = Math.min(MVCC_NODES, nodes);
@@ -124,37 +136,35 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         .toList();
   }
 
-  private ClusterConfig config(
-      String clusterId, Path directory, Tuning tuning, List<Group> others) {
-    int shift = basePort - BALANCER_PORT;
-    List<Node> nodeList = new ArrayList<>();
-    for (int id = 1; id <= nodes; id++) {
-      nodeList.add(
+  private List<Node> initialNodes(Path directory) {
+    List<Node> all = new ArrayList<>();
+    for (int i = 0; i < nodes; i++) {
+      String name = "n" + (i + 1);
+      all.add(
           new Node(
-              id,
-              "n" + id,
-              loopback(GRPC_PORT + shift + id - 1),
-              loopback(HTTP_PORT + shift + id - 1),
-              directory.resolve("n" + id)));
+              i + 1,
+              name,
+              shifted(GRPC_PORT + i),
+              shifted(HTTP_PORT + i),
+              directory.resolve(name)));
     }
-    List<Group> groupList = new ArrayList<>(others);
-    for (int group = 1; group <= groups; group++) {
-      List<Integer> members = new ArrayList<>();
-      for (int i = 0; i < nodesPerGroup; i++) {
-        members.add(((group - 1) * nodesPerGroup + i) % nodes + 1);
-      }
-      groupList.add(new Group(group, "g" + group, GroupKind.KV, 1, members));
+    return all;
+  }
+
+  private List<Group> kvGroups() {
+    List<Group> all = new ArrayList<>();
+    for (int id = 1; id <= groups; id++) {
+      List<Integer> members =
+          IntStream.range((id - 1) * nodesPerGroup, id * nodesPerGroup)
+              .mapToObj(i -> i % nodes + 1)
+              .toList();
+      all.add(new Group(id, "g" + id, GroupKind.KV, 1, members));
     }
-    return new ClusterConfig(
-        clusterId,
-        directory,
-        true,
-        groupList,
-        nodeList,
-        ClusterConfig.Balancer.of(loopback(basePort))
-            .withEtcd(others.stream().allMatch(Group::isMeta) ? null : loopback(ETCD_PORT + shift)),
-        ClusterConfig.Security.LOCAL,
-        tuning);
+    return all;
+  }
+
+  private Endpoint shifted(int defaultPort) {
+    return loopback(defaultPort + basePort - BALANCER_PORT);
   }
 
   private static Endpoint loopback(int port) {

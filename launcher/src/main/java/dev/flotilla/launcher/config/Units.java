@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.config;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,6 +15,9 @@ public final class Units {
 
   private static final Pattern DURATION = Pattern.compile("(\\d{1,12})\\s*(us|ms|s|m|h)");
   private static final Pattern BYTES = Pattern.compile("(\\d{1,15})\\s*(B|KiB|MiB|GiB)?");
+
+  /** Each is 1024 times the one before. */
+  private static final List<String> BYTE_UNITS = List.of("B", "KiB", "MiB", "GiB");
 
   public static Optional<Duration> parseDuration(String text) {
     Matcher matcher = DURATION.matcher(text.strip());
@@ -37,12 +41,8 @@ public final class Units {
       return Optional.empty();
     }
     long amount = Long.parseLong(matcher.group(1));
-    String unit = matcher.group(2);
-    int shift = unit == null ? 0 : " BKMG".indexOf(unit.charAt(0)) * 10 - 10;
-    if (amount > Long.MAX_VALUE >> shift) {
-      return Optional.empty();
-    }
-    return Optional.of(amount << shift);
+    int shift = matcher.group(2) == null ? 0 : 10 * BYTE_UNITS.indexOf(matcher.group(2));
+    return amount > Long.MAX_VALUE >> shift ? Optional.empty() : Optional.of(amount << shift);
   }
 
   /** A text that {@link #parseDuration} reads back, in whole microseconds. */
@@ -57,15 +57,9 @@ public final class Units {
 
   /** A text that {@link #parseBytes} reads back, in the largest unit without a fraction. */
   public static String formatBytes(long bytes) {
-    if (bytes > 0 && bytes % (1L << 30) == 0) {
-      return (bytes >> 30) + "GiB";
-    }
-    if (bytes > 0 && bytes % (1L << 20) == 0) {
-      return (bytes >> 20) + "MiB";
-    }
-    if (bytes > 0 && bytes % (1L << 10) == 0) {
-      return (bytes >> 10) + "KiB";
-    }
-    return Long.toString(bytes);
+    int unit = Math.min(Long.numberOfTrailingZeros(bytes) / 10, BYTE_UNITS.size() - 1);
+    return bytes <= 0 || unit == 0
+        ? Long.toString(bytes)
+        : (bytes >> (10 * unit)) + BYTE_UNITS.get(unit);
   }
 }

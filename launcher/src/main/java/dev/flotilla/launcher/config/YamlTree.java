@@ -12,7 +12,6 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
-import tools.jackson.dataformat.yaml.YAMLMapper;
 import tools.jackson.dataformat.yaml.YAMLParser;
 
 /**
@@ -20,33 +19,46 @@ import tools.jackson.dataformat.yaml.YAMLParser;
  * of its key decides what {@code 1e3} or {@code no} means.
  */
 final class YamlTree {
-  private static final YAMLMapper YAML = new YAMLMapper();
-
   private final String name;
   private final IdentityHashMap<JsonNode, String> origins = new IdentityHashMap<>();
+  private final ObjectNode root;
 
-  private YamlTree(String name) {
+  /**
+   * @throws ConfigException when the text is not one valid mapping
+   */
+  YamlTree(String name, String text) {
     this.name = name;
+    this.root = parse(text);
   }
 
-  record Parsed(ObjectNode root, IdentityHashMap<JsonNode, String> origins) {}
+  ObjectNode root() {
+    return root;
+  }
 
-  static Parsed parse(String name, String text) {
-    YamlTree tree = new YamlTree(name);
-    try (JsonParser parser = YAML.createParser(text)) {
+  /** The file and line of a value, or {@code otherwise} for one that is not from the file. */
+  String originOf(@Nullable JsonNode value, String otherwise) {
+    return origins.getOrDefault(value, otherwise);
+  }
+
+  String name() {
+    return name;
+  }
+
+  private ObjectNode parse(String text) {
+    try (JsonParser parser = ClusterYaml.MAPPER.createParser(text)) {
       if (parser.nextToken() == null) {
         throw new ConfigException(
             name, "the file is empty; expected the groups and nodes of a cluster");
       }
-      String where = tree.place(parser.currentTokenLocation());
-      if (!(tree.value(parser, where) instanceof ObjectNode root)) {
+      String where = place(parser.currentTokenLocation());
+      if (!(value(parser, where) instanceof ObjectNode mapping)) {
         throw new ConfigException(where, "expected a mapping with the keys cluster, groups, nodes");
       }
       if (parser.nextToken() != null) {
         throw new ConfigException(
-            tree.place(parser.currentTokenLocation()), "expected one document, found another");
+            place(parser.currentTokenLocation()), "expected one document, found another");
       }
-      return new Parsed(root, tree.origins);
+      return mapping;
     } catch (JacksonException e) {
       throw e.getCause() instanceof MarkedYamlEngineException yaml
           ? new ConfigException(
@@ -54,7 +66,7 @@ final class YamlTree {
               "not valid YAML: " + yaml.getProblem(),
               e)
           : new ConfigException(
-              tree.place(e.getLocation()), "not valid YAML: " + e.getOriginalMessage(), e);
+              place(e.getLocation()), "not valid YAML: " + e.getOriginalMessage(), e);
     }
   }
 

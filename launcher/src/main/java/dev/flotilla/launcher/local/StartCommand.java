@@ -134,7 +134,7 @@ public final class StartCommand implements Callable<Integer> {
   }
 
   private ProcessFile alreadyRunning(RunningLauncher launcher) throws InterruptedException {
-    if (up.fresh()) {
+    if (up.fresh) {
       throw CommandFailure.failed(
           "The cluster runs (pid " + launcher.pid() + "); its data cannot be deleted.",
           "Stop it first: flotilla stop" + clusterOption.argument());
@@ -154,7 +154,7 @@ public final class StartCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     String script = StartScript.require(dependencies.script(), "flotilla start");
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
-    if (up.fresh()) {
+    if (up.fresh) {
       // Delete the data here: the new process would delete its own output file.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
         if (UpCommand.clearFor(up, directory) && !output.json()) {

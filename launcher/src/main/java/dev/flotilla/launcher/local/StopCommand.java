@@ -71,7 +71,8 @@ public final class StopCommand implements Callable<Integer> {
     RunningLauncher launcher = running.get();
     long pid = launcher.pid();
     long startNanos = poller.nanoTime();
-    if (!launcher.terminate() && !launcher.hasEnded()) {
+    // SIGTERM has the same effect as Ctrl-C.
+    if (!launcher.process().destroy() && !launcher.hasEnded()) {
       throw CommandFailure.failed(
           "The system does not let this user end process " + pid + ".",
           "Stop it as the user who started it.");
@@ -79,7 +80,7 @@ public final class StopCommand implements Callable<Integer> {
     boolean ended = poller.until(launcher::hasEnded, END_TIMEOUT, POLL_MILLIS);
     boolean killed = false;
     if (!ended && kill) {
-      killed = launcher.kill();
+      killed = launcher.process().destroyForcibly();
       ended = poller.until(launcher::hasEnded, KILL_TIMEOUT, POLL_MILLIS);
     }
     long millis = (poller.nanoTime() - startNanos) / 1_000_000;

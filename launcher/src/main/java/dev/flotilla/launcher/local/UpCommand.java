@@ -91,11 +91,11 @@ public final class UpCommand implements Callable<Integer> {
   private int run(LocalLayout layout, DataDirectory directory, Overrides overrides, long startNanos)
       throws IOException, InterruptedException {
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
-    if (options.fresh() && clearFor(options, directory)) {
+    if (options.fresh && clearFor(options, directory)) {
       String deleted = "Deleted the data in " + directory.path();
       output.print(terminal, Json.object("message", deleted), deleted);
     }
-    ClusterConfig wanted = directory.prepare(layout, options.secure(), overrides);
+    ClusterConfig wanted = directory.prepare(layout, options.secure, overrides);
     String etcdProblem = etcdProblem(wanted);
     ClusterConfig config = checked(wanted, etcdProblem);
     CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
@@ -106,7 +106,7 @@ public final class UpCommand implements Callable<Integer> {
             config,
             directory.path(),
             overrides,
-            options.processes() ? "supervisor" : "flotilla",
+            options.processes ? "supervisor" : "flotilla",
             false,
             supervised);
     if (!output.json()) {
@@ -184,8 +184,8 @@ public final class UpCommand implements Callable<Integer> {
 
   private void start(Supervisor supervisor, ClusterConfig config, DataDirectory directory)
       throws IOException {
-    LOG.info("event=up cluster={} processes={}", config.clusterId(), options.processes());
-    if (options.processes()) {
+    LOG.info("event=up cluster={} processes={}", config.clusterId(), options.processes);
+    if (options.processes) {
       String script = StartScript.require(StartScript.path(), "--processes");
       supervisor.start(
           new Supervisor.Commands(script, options.childArguments(), balancerArguments(config)));
@@ -193,16 +193,16 @@ public final class UpCommand implements Callable<Integer> {
       supervisor.start(
           JvmCluster.start(
               config,
-              options.chaos(),
+              options.chaos,
               new BalancerInstance.Operator(
-                  options.chaos() ? new LocalCluster(directory.path()) : null, options.grafana()),
+                  options.chaos ? new LocalCluster(directory.path()) : null, options.grafana),
               new ProcessTerminator("The whole cluster, which shares this process,")));
     }
   }
 
   /** Like {@link #clear}, but first checks the options of the new cluster. */
   static boolean clearFor(UpOptions options, DataDirectory directory) throws IOException {
-    ClusterConfig next = directory.preview(options.layout(), options.secure(), options.overrides());
+    ClusterConfig next = directory.preview(options.layout(), options.secure, options.overrides());
     checked(next, etcdProblem(next));
     return clear(directory);
   }
@@ -223,9 +223,8 @@ public final class UpCommand implements Callable<Integer> {
     if (config.balancer().etcd() == null) {
       arguments.addAll(List.of("--set", "balancer.etcd="));
     }
-    String grafana = options.grafana();
-    if (grafana != null) {
-      arguments.addAll(List.of("--grafana", grafana));
+    if (options.grafana != null) {
+      arguments.addAll(List.of("--grafana", options.grafana));
     }
     return arguments;
   }
@@ -306,7 +305,7 @@ public final class UpCommand implements Callable<Integer> {
             "Logs in %s. %s"
                 .formatted(
                     config.logDirectory(),
-                    options.processes()
+                    options.processes
                         ? "Kill any of these processes; Ctrl-C stops all."
                         : "Ctrl-C stops the cluster.")));
   }

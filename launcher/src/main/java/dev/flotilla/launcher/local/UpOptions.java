@@ -27,7 +27,7 @@ public final class UpOptions {
   @Option(
       names = "--fresh",
       description = "Deletes the cluster's data first. This cannot be undone.")
-  private boolean fresh;
+  boolean fresh;
 
   @Option(
       names = "--base-port",
@@ -37,7 +37,7 @@ public final class UpOptions {
   private int basePort = LocalLayout.BALANCER_PORT;
 
   @Option(names = "--processes", description = "A process for each node and for the balancer.")
-  private boolean processes;
+  boolean processes;
 
   @Option(names = "--groups", paramLabel = "N", description = "How many groups. Default: 3.")
   private int groups = 3;
@@ -60,19 +60,19 @@ public final class UpOptions {
       names = "--secure",
       description =
           "Enables TLS and requires a certificate or token, as in production. Creates the certificates and a root token. Later starts of the same cluster need no flag.")
-  private boolean secure;
+  boolean secure;
 
   @Option(
       names = "--enable-chaos",
       description =
           "Lets the dashboard and flotilla chaos inject faults: cut nodes off from the others and, with --processes, kill, pause and restart them. Anyone who can reach the balancer can do so.")
-  private boolean chaos;
+  boolean chaos;
 
   @Option(
       names = "--grafana",
       paramLabel = "URL",
       description = "Grafana's URL, for a link in the dashboard.")
-  private @Nullable String grafana;
+  @Nullable String grafana;
 
   /**
    * Overrides from {@code --set} and the environment.
@@ -90,26 +90,6 @@ public final class UpOptions {
       arguments.add("--enable-chaos");
     }
     return arguments;
-  }
-
-  boolean fresh() {
-    return fresh;
-  }
-
-  boolean processes() {
-    return processes;
-  }
-
-  boolean secure() {
-    return secure;
-  }
-
-  boolean chaos() {
-    return chaos;
-  }
-
-  @Nullable String grafana() {
-    return grafana;
   }
 
   /**

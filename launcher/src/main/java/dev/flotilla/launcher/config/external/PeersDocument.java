@@ -6,7 +6,6 @@ import dev.flotilla.launcher.config.ClusterDocument;
 import dev.flotilla.launcher.config.HostPort;
 import dev.flotilla.launcher.config.LocalLayout;
 import dev.flotilla.launcher.config.Setting;
-import dev.flotilla.launcher.config.TlsFiles;
 import dev.flotilla.launcher.config.Tuning.Limits;
 import dev.flotilla.launcher.config.Tuning.Reads;
 import dev.flotilla.launcher.config.Tuning.Timings;
@@ -21,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 public record PeersDocument(
     List<Peer> peers,
     @Setting("flotilla-peers") String cluster,
-    @Nullable String dataDir,
+    @Nullable Path dataDir,
     @Setting("true") boolean bootstrap,
     @Nullable PeersBalancer balancer,
     @Setting("loopback") ClusterConfig.Admin admin,
     @Setting("false") boolean insecure,
-    @Nullable TlsFiles tls,
+    ClusterConfig.@Nullable Tls tls,
     Timings timings,
     Limits limits,
     Reads reads) {
@@ -74,9 +73,7 @@ public record PeersDocument(
             new ClusterDocument.GroupEntry(
                 "g1", 1, null, null, nodes.stream().map(ClusterDocument.NodeEntry::name).toList())),
         nodes,
-        ClusterDocument.Balancer.of(
-            ClusterConfig.Balancer.of(balancer == null ? freeAddress() : balancer.http),
-            Path.of("")),
+        ClusterConfig.Balancer.of(balancer == null ? freeAddress() : balancer.http),
         admin,
         insecure,
         tls,
