@@ -66,15 +66,15 @@ public final class Supervisor implements AutoCloseable {
    *
    * @param script the start script, which sets the JVM options
    * @param arguments for each child, as in {@code --set x=y}
-   * @param balancerArguments additional arguments for the balancer
+   * @param balancerArguments additional arguments for the balancer; they take precedence
    */
   public record Commands(String script, List<String> arguments, List<String> balancerArguments) {
     List<String> of(String name, DataDirectory directory) {
       boolean isNode = !name.equals(BALANCER);
       List<String> command = new ArrayList<>(List.of(script, isNode ? "node" : BALANCER));
       command.addAll(List.of("--cluster", directory.configFile().toString()));
-      command.addAll(isNode ? List.of("--name", name) : balancerArguments);
       command.addAll(arguments);
+      command.addAll(isNode ? List.of("--name", name) : balancerArguments);
       return command;
     }
   }

@@ -1,24 +1,26 @@
 package dev.flotilla.launcher.config;
 
+import dev.flotilla.launcher.config.ClusterConfig.Endpoint;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
 
@@ -36,16 +38,19 @@ final class ConfigBinder {
           Map.entry(Integer.class, "a whole number"),
           Map.entry(boolean.class, "true or false"),
           Map.entry(HostPort.class, "an address such as 127.0.0.1:7001"),
-          Map.entry(ClusterConfig.Endpoint.class, "an address such as 127.0.0.1:7001"),
+          Map.entry(Endpoint.class, "an address such as 127.0.0.1:7001"),
           Map.entry(String.class, "a text"),
           Map.entry(Path.class, "a path"),
           Map.entry(URI.class, "a file or an https:// URL"),
           Map.entry(List.class, "a list"));
 
-  private static final Predicate<String> WHOLE = Pattern.compile("-?\\d{1,18}").asMatchPredicate();
+  private static final ObjectNode EMPTY = JsonNodeFactory.instance.objectNode();
+
+  /** The long form of an address. */
+  record EndpointKeys(HostPort listen, @Nullable HostPort advertise) {}
 
   private final YamlTree file;
-  private final Path base;
+  private final ObjectReader reader;
   private final Overrides overrides;
 
   /**
@@ -59,7 +64,7 @@ final class ConfigBinder {
    */
   ConfigBinder(YamlTree file, Path base, Overrides overrides) {
     this.file = file;
-    this.base = base;
+    this.reader = ClusterYaml.MAPPER.reader().withAttribute(ClusterYaml.BASE, base);
     this.overrides = overrides;
   }
 
@@ -67,88 +72,152 @@ final class ConfigBinder {
    * @param convert turns the record into the result; may throw {@link InvalidSetting}
    */
   <T, R> R bind(Class<T> type, Function<T, R> convert) {
-    ObjectNode root = file.root();
-    complete(root, type, "", file.originOf(root, ""));
+    T document = section(type, file.root(), "", file.originOf(file.root(), ""));
     overrides.rejectUnknownFlags(origins.keySet());
     try {
-      check(root, type, "");
-      return convert.apply(
-          ClusterYaml.MAPPER
-              .reader()
-              .withAttribute(ClusterYaml.BASE, base)
-              .treeToValue(root, type));
-    } catch (JacksonException e) {
-      throw invalid(root, type, e);
+      return convert.apply(document);
     } catch (InvalidSetting e) {
       throw error(e.key, e.problem);
     }
   }
 
-  private ConfigException error(String path, String problem) {
-    return new ConfigException(origins.getOrDefault(path, file.name()), path + ": " + problem);
-  }
-
-  /**
-   * Inserts overrides and defaults into the tree, and records the source of every key.
-   *
-   * @return whether the section has anything besides defaults
-   */
-  private boolean complete(ObjectNode node, Class<?> type, String prefix, String where) {
-    Map<String, RecordComponent> keys = keys(type);
-    boolean given = !keys.keySet().containsAll(node.propertyNames());
-    for (RecordComponent component : keys.values()) {
-      given |= completeKey(node, component, prefix + key(component), where);
+  private <T> T section(Class<T> type, JsonNode node, String prefix, String where) {
+    Set<String> keys = keys(type);
+    for (String key : node.propertyNames()) {
+      if (!keys.contains(key)) {
+        throw new ConfigException(
+            file.originOf(node.get(key), where),
+            "%s%s: there is no such key%s; expected one of %s"
+                .formatted(prefix, key, DidYouMean.hint(key, keys), String.join(", ", keys)));
+      }
     }
-    return given;
+    RecordComponent[] components = type.getRecordComponents();
+    Class<?>[] types = Stream.of(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
+    Object[] values =
+        Stream.of(components)
+            .map(each -> value(each, given(each, node, prefix, where), prefix + key(each)))
+            .toArray();
+    try {
+      return type.getDeclaredConstructor(types).newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw e.getCause() instanceof InvalidSetting invalid
+          ? error(prefix + invalid.key, invalid.problem)
+          : new IllegalStateException(e);
+    }
   }
 
-  private boolean completeKey(
-      ObjectNode node, RecordComponent component, String path, String where) {
-    Class<?> type = component.getType();
-    JsonNode value = node.get(key(component));
-    String place = file.originOf(value, where);
+  /** A key's override, else its value in the file; null when empty. Records the key's origin. */
+  private @Nullable JsonNode given(
+      RecordComponent component, JsonNode section, String prefix, String where) {
+    String path = prefix + key(component);
+    JsonNode value = section.get(key(component));
+    origins.put(path, file.originOf(value, where));
     Overrides.Value override = overrides.at(path);
     if (override != null) {
-      place = override.where();
-      value = type == List.class ? words(override.text()) : new StringNode(override.text());
+      origins.put(path, override.where());
+      String text = override.text();
+      value = component.getType() == List.class ? words(text) : new StringNode(text);
     }
-    origins.put(path, place);
-    boolean given = value != null && !(value.isString() && value.stringValue().isEmpty());
-    if (!given) {
-      value = defaultOf(component);
-    }
-    if (type == ClusterConfig.Endpoint.class) {
-      value = endpoint(value, defaultOf(component));
-    }
-    if (isSection(type) && (value == null || value instanceof ObjectNode)) {
-      ObjectNode section = value == null ? node.objectNode() : (ObjectNode) value;
-      given = complete(section, type, path + ".", place);
-      if (type == ClusterConfig.Endpoint.class && section.has("listen")) {
-        section.putIfAbsent("advertise", section.get("listen"));
-      }
-      // Defaults alone must not turn on an optional section such as tls.
-      value = section.isEmpty() || (!given && isOptional(component)) ? null : section;
-    }
-    Class<?> item = itemType(component);
-    if (item != null && value instanceof ArrayNode items) {
-      for (JsonNode element : items) {
-        completeItem(element, item, path, file.originOf(element, place));
-      }
-    }
-    if (value == null) {
-      node.remove(key(component));
-    } else {
-      node.set(key(component), value);
-    }
-    return given;
+    return value instanceof StringNode text && text.stringValue().isEmpty() ? null : value;
   }
 
-  private void completeItem(JsonNode item, Class<?> type, String path, String where) {
-    String nameKey = nameKey(type);
-    if (!(item instanceof ObjectNode entry) || !entry.path(nameKey).isString()) {
+  /** Whether the file or an override sets anything in the section. */
+  private boolean isSet(Class<?> type, JsonNode node, String path) {
+    boolean isSet = !keys(type).containsAll(node.propertyNames());
+    for (RecordComponent each : type.getRecordComponents()) {
+      isSet |= given(each, node, path + ".", originOf(path)) != null;
+      isSet |= isSection(each.getType()) && isSet(each.getType(), EMPTY, path + "." + key(each));
+    }
+    return isSet;
+  }
+
+  private @Nullable Object value(RecordComponent component, @Nullable JsonNode given, String path) {
+    Class<?> type = component.getType();
+    JsonNode value = given == null ? defaultOf(component) : given;
+    boolean isOptional = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+    if (type == Endpoint.class && !(value instanceof ArrayNode)) {
+      ObjectNode keys = endpointKeys(value, defaultOf(component));
+      if (isSet(EndpointKeys.class, keys, path)) {
+        EndpointKeys both = section(EndpointKeys.class, keys, path + ".", originOf(path));
+        return new Endpoint(both.listen, both.advertise == null ? both.listen : both.advertise);
+      }
+      value = null;
+    } else if (isSection(type) && (value == null || value.isObject())) {
+      JsonNode keys = value == null ? EMPTY : value;
+      boolean isAbsent = isOptional && !isSet(type, keys, path);
+      return isAbsent ? null : section(type, keys, path + ".", originOf(path));
+    }
+    if (value == null) {
+      if (isOptional) {
+        return null;
+      }
+      throw error(path, "missing; expected " + form(type));
+    }
+    if (value.isArray() && component.getGenericType() instanceof ParameterizedType list) {
+      Class<?> itemType = (Class<?>) list.getActualTypeArguments()[0];
+      return value.valueStream().map(item -> item(itemType, item, path)).toList();
+    }
+    Object scalar = scalar(type, value, path);
+    if (scalar instanceof Number number) {
+      checkBounds(component, number.longValue(), path);
+    }
+    return scalar;
+  }
+
+  private Object item(Class<?> type, JsonNode item, String path) {
+    if (!isSection(type)) {
+      return scalar(type, item, path);
+    }
+    String where = file.originOf(item, originOf(path));
+    String nameKey = key(type.getRecordComponents()[0]);
+    if (!item.path(nameKey).isString()) {
       throw new ConfigException(where, path + ": each item needs the key " + nameKey);
     }
-    complete(entry, type, path + "." + entry.get(nameKey).stringValue() + ".", where);
+    return section(type, item, path + "." + item.get(nameKey).stringValue() + ".", where);
+  }
+
+  private Object scalar(Class<?> type, JsonNode value, String path) {
+    String found =
+        value.isArray() ? "a list" : value.isObject() ? "a mapping" : '"' + value.asString() + '"';
+    try {
+      Object scalar = value.isString() && !isSection(type) ? reader.treeToValue(value, type) : null;
+      if (scalar != null) {
+        return scalar;
+      }
+    } catch (JacksonException | IllegalArgumentException e) {
+      // reported below
+    }
+    throw error(path, "expected " + form(type) + ", found " + found);
+  }
+
+  private void checkBounds(RecordComponent component, long found, String path) {
+    Setting setting = component.getAnnotation(Setting.class);
+    if (setting == null || setting.max().isEmpty()) {
+      return;
+    }
+    boolean isSize = component.getType() == long.class;
+    if (found < bound(setting.min()) || found > bound(setting.max())) {
+      throw error(
+          path,
+          "expected a %s from %s to %s, found %s"
+              .formatted(
+                  isSize ? "size" : "whole number",
+                  setting.min(),
+                  setting.max(),
+                  isSize ? Units.formatBytes(found) : Long.toString(found)));
+    }
+  }
+
+  private static long bound(String text) {
+    return Units.parseBytes(text).orElseThrow();
+  }
+
+  private String originOf(String path) {
+    return origins.getOrDefault(path, file.name());
+  }
+
+  private ConfigException error(String path, String problem) {
+    return new ConfigException(originOf(path), path + ": " + problem);
   }
 
   private static @Nullable JsonNode defaultOf(RecordComponent component) {
@@ -159,156 +228,39 @@ final class ConfigBinder {
     return setting == null || setting.value().isEmpty() ? null : new StringNode(setting.value());
   }
 
-  /**
-   * Converts a single text to {@code listen}. Adds the default {@code listen} when only {@code
-   * advertise} is given.
-   */
-  private static @Nullable JsonNode endpoint(@Nullable JsonNode value, @Nullable JsonNode other) {
-    if (value instanceof StringNode) {
-      return ClusterYaml.MAPPER.createObjectNode().set("listen", value);
+  /** A single text means {@code listen}, which also has the endpoint's default. */
+  private static ObjectNode endpointKeys(@Nullable JsonNode value, @Nullable JsonNode byDefault) {
+    ObjectNode keys = value instanceof ObjectNode both ? both : EMPTY.objectNode();
+    JsonNode listen = value instanceof StringNode ? value : byDefault;
+    if (listen != null) {
+      keys.putIfAbsent("listen", listen);
     }
-    if (value instanceof ObjectNode both && other != null && !both.has("listen")) {
-      both.set("listen", other);
-    }
-    return value;
-  }
-
-  /** Rejects unknown keys, missing keys and numbers out of bounds. */
-  private void check(ObjectNode node, Class<?> type, String prefix) {
-    Map<String, RecordComponent> keys = keys(type);
-    for (String key : node.propertyNames()) {
-      if (!keys.containsKey(key)) {
-        throw new ConfigException(
-            file.originOf(node.get(key), ""),
-            "%s%s: there is no such key%s; expected one of %s"
-                .formatted(
-                    prefix,
-                    key,
-                    DidYouMean.hint(key, keys.keySet()),
-                    String.join(", ", keys.keySet())));
-      }
-    }
-    keys.forEach((key, component) -> {
-      JsonNode value = node.get(key);
-      Class<?> item = itemType(component);
-      if (value == null && !isOptional(component)) {
-        throw error(prefix + key, "missing; expected " + form(component.getType()));
-      } else if (value instanceof ObjectNode section && isSection(component.getType())) {
-        check(section, component.getType(), prefix + key + ".");
-      } else if (item != null && value instanceof ArrayNode items) {
-        items.forEach(entry ->
-            check(
-                (ObjectNode) entry,
-                item,
-                prefix + key + "." + entry.path(nameKey(item)).asString() + "."));
-      } else if (value instanceof StringNode text) {
-        checkBounds(component, text.stringValue(), prefix + key);
-      }
-    });
-  }
-
-  private void checkBounds(RecordComponent component, String text, String path) {
-    Setting setting = component.getAnnotation(Setting.class);
-    if (setting == null || setting.max().isEmpty()) {
-      return;
-    }
-    boolean isSize = component.getType() == long.class;
-    Optional<Long> number =
-        isSize ? Units.parseBytes(text) : Optional.of(text).filter(WHOLE).map(Long::valueOf);
-    // Text that is not a number passes here and is rejected when the record is created.
-    long found = number.orElse(bound(setting.min()));
-    if (found < bound(setting.min()) || found > bound(setting.max())) {
-      throw error(
-          path,
-          "expected a %s from %s to %s, found %s"
-              .formatted(
-                  isSize ? "size" : "whole number",
-                  setting.min(),
-                  setting.max(),
-                  isSize ? Units.formatBytes(found) : text));
-    }
-  }
-
-  private static long bound(String text) {
-    return Units.parseBytes(text).orElseThrow();
-  }
-
-  /** Converts Jackson's error to one that names the file's keys. */
-  private ConfigException invalid(JsonNode root, Class<?> type, JacksonException problem) {
-    StringBuilder path = new StringBuilder();
-    JsonNode value = root;
-    Class<?> expected = type;
-    Class<?> item = null;
-    for (JacksonException.Reference step : problem.getPath()) {
-      String name = step.getPropertyName();
-      if (name != null) {
-        RecordComponent component = keys(expected).get(name);
-        expected = component == null ? expected : component.getType();
-        item = component == null ? null : itemType(component);
-        value = value.path(name);
-      } else {
-        expected = item == null ? String.class : item;
-        value = value.path(step.getIndex());
-        name = item == null ? "" : value.path(nameKey(item)).asString();
-      }
-      path.append(path.isEmpty() || name.isEmpty() ? "" : ".").append(name);
-    }
-    if (problem.getCause() instanceof InvalidSetting invalid) {
-      String prefix = path.isEmpty() ? "" : path + ".";
-      return error(prefix + invalid.key, invalid.problem);
-    }
-    String found =
-        value instanceof ArrayNode
-            ? "a list"
-            : value instanceof ObjectNode ? "a mapping" : "\"" + value.asString("") + "\"";
-    return error(path.toString(), "expected " + form(expected) + ", found " + found);
+    return keys;
   }
 
   private static String form(Class<?> type) {
     return type.isEnum()
-        ? Arrays.stream(type.getEnumConstants())
+        ? Stream.of(type.getEnumConstants())
             .map(value -> ClusterYaml.MAPPER.valueToTree(value).asString())
             .collect(Collectors.joining(" or "))
         : FORMS.getOrDefault(type, "a mapping");
   }
 
-  private static Map<String, RecordComponent> keys(Class<?> type) {
-    Map<String, RecordComponent> keys = new TreeMap<>();
-    RecordComponent[] components = type.getRecordComponents();
-    for (RecordComponent component : components == null ? new RecordComponent[0] : components) {
-      keys.put(key(component), component);
-    }
-    return keys;
+  private static Set<String> keys(Class<?> type) {
+    return new TreeSet<>(Stream.of(type.getRecordComponents()).map(ConfigBinder::key).toList());
   }
 
   private static String key(RecordComponent component) {
     return component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
   }
 
-  private static String nameKey(Class<?> item) {
-    return key(item.getRecordComponents()[0]);
-  }
-
   private static boolean isSection(Class<?> type) {
     return type.isRecord() && type != HostPort.class;
   }
 
-  private static boolean isOptional(RecordComponent component) {
-    return component.getAnnotatedType().isAnnotationPresent(Nullable.class);
-  }
-
-  /** The record type of a list's items; null for all other types. */
-  private static @Nullable Class<?> itemType(RecordComponent component) {
-    return component.getGenericType() instanceof ParameterizedType list
-            && list.getActualTypeArguments()[0] instanceof Class<?> item
-            && item.isRecord()
-        ? item
-        : null;
-  }
-
   private static JsonNode words(String text) {
     ArrayNode words = ClusterYaml.MAPPER.createArrayNode();
-    Arrays.stream(text.strip().split("\\s*,\\s*")).forEach(words::add);
+    Stream.of(text.strip().split("\\s*,\\s*")).forEach(words::add);
     return words;
   }
 }

@@ -220,6 +220,33 @@ class ClusterYamlTest {
   }
 
   @Test
+  void tlsFilesSurviveARewrite() {
+    ClusterConfig config = read(SMALL + "tls: {ca: /s/ca.crt, crl: lists/ca.crl}\n");
+    assertThat(read(ClusterYaml.write(config))).isEqualTo(config);
+  }
+
+  @Test
+  void anOverrideTurnsAnOptionalSectionOnUnlessItIsEmpty() {
+    assertThat(read(SMALL, List.of("tls.ca=/s/ca.crt"), Map.of()).security().tls())
+        .isEqualTo(
+            new ClusterConfig.Tls(BASE.resolve("tls"), Path.of("/s/ca.crt"), null, null, null));
+    assertThat(read(SMALL, List.of("tls.ca="), Map.of()).security().tls()).isNull();
+    assertThatThrownBy(() -> read(SMALL + "balancer: {jwt: {isuer: x}}\n"))
+        .hasMessageContaining("balancer.jwt.isuer: there is no such key (did you mean issuer?)");
+  }
+
+  @Test
+  void aValueOfTheWrongShapeIsRefused() {
+    refused(SMALL + "timings: fast\n", "c.yaml:8: timings: expected a mapping, found \"fast\"");
+    refused(
+        SMALL + "balancer: {proxies: x}\n",
+        "c.yaml:8: balancer.proxies: expected a list, found \"x\"");
+    refused(
+        SMALL + "balancer: {access: {a: b}}\n",
+        "c.yaml:8: balancer.access: expected a path, found a mapping");
+  }
+
+  @Test
   void timingsThatContradictEachOtherAreRefused() {
     refused(
         SMALL + "timings:\n  heartbeat: 400ms\n",
