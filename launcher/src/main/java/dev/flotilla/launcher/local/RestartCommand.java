@@ -127,7 +127,9 @@ public final class RestartCommand implements Callable<Integer> {
   }
 
   static String problem(Group group) {
-    List<ClusterView.Member> missing = group.missingVoters();
+    // Each voter must answer itself. The leader's recent contact may be with a process that ended.
+    List<ClusterView.Member> missing =
+        group.voters().stream().filter(voter -> !voter.state().isActive()).toList();
     if (!missing.isEmpty()) {
       return "%s lacks %s"
           .formatted(
