@@ -42,6 +42,9 @@ final class KeySet {
   }
 
   boolean containsAll(KeyInterval wanted) {
+    if (this == ALL) {
+      return true; // asked for each event of each watch
+    }
     Map.Entry<ByteString, KeyInterval> from = intervals.floorEntry(wanted.start());
     return from != null
         && from.getValue().contains(wanted.start())

@@ -8,7 +8,11 @@ public final class Permissions {
   /** The permissions of an unauthenticated caller. */
   public static final Permissions NONE = new Permissions(Level.ANYONE, KeySet.NONE, KeySet.NONE, 0);
 
-  static final Permissions ALL = new Permissions(Level.ADMIN, KeySet.ALL, KeySet.ALL, 0);
+  public static final Permissions ALL = new Permissions(Level.ADMIN, KeySet.ALL, KeySet.ALL, 0);
+
+  /** All keys and the cluster's status, but no administration. */
+  public static final Permissions NON_ADMIN =
+      new Permissions(Level.OBSERVE, KeySet.ALL, KeySet.ALL, 0);
 
   private final Level level;
   private final KeySet readable;

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.ChunkedBody;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -55,7 +56,7 @@ final class WatchApi {
     if (refused != null) {
       throw calls.failure(refused);
     }
-    if (!request.permit().becomeWaiting()) {
+    if (!request.permit().countAs(RequestKind.WAITING)) {
       throw HttpProblem.overloaded(429, "too many watches are open");
     }
     ChunkedBody body = new ChunkedBody();
@@ -92,7 +93,7 @@ final class WatchApi {
 
     @Override
     public boolean isPermitted() {
-      return permit.mayRead(range);
+      return permit.permissions().mayRead(range);
     }
 
     @Override

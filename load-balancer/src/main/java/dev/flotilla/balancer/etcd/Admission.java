@@ -7,6 +7,7 @@ import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
@@ -106,8 +107,10 @@ public final class Admission implements ServerInterceptor {
       gate.disconnect(caller);
       return refuse(call, refusal);
     }
-    boolean waits = waits(call.getMethodDescriptor());
-    Permit permit = waits ? gate.enterToWait(caller) : gate.enter(caller);
+    Permit permit =
+        gate.enter(
+            caller,
+            waits(call.getMethodDescriptor()) ? RequestKind.WAITING : RequestKind.OPERATION);
     if (permit == null) {
       gate.disconnect(caller);
       return refuse(call, REFUSED.asRuntimeException());

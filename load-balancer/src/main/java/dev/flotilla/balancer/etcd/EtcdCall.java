@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.range.KeyInterval;
@@ -39,7 +40,7 @@ record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader)
   /**
    * Throws unless the client has permission for all these keys of a lease.
    *
-   * @param right {@link Permit#mayRead} or {@link Permit#mayWrite}
+   * @param right {@link Permissions#mayRead} or {@link Permissions#mayWrite}
    */
   void requireLeased(List<ByteString> keys, Predicate<KeyInterval> right) {
     for (ByteString key : keys) {

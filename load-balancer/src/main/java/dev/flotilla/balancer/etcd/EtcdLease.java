@@ -84,7 +84,7 @@ final class EtcdLease extends LeaseGrpc.LeaseImplBase {
                 ByteString.EMPTY,
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID()))
             .thenApply(found -> {
-              call.requireLeased(found.getKeysList(), call.permit()::mayRead);
+              call.requireLeased(found.getKeysList(), call.permit().permissions()::mayRead);
               return found.build();
             }),
         client);

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.access.Level;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
 import io.grpc.Status;
@@ -36,7 +37,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   public void onNext(LeaseKeepAliveRequest request) {
     long lease = request.getID();
     loop.execute(() -> {
-      if (!ended && !call.permit().isUser()) {
+      if (!ended && !call.permit().permissions().includes(Level.USER)) {
         fail(EtcdErrors.invalidToken().getStatus());
       } else if (!ended) {
         unanswered++;

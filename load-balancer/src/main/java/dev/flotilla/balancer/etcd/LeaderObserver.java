@@ -87,7 +87,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
               long revision = event.getKv().getModRevision();
               if (!hasLeader
                   || event.getType() == Event.EventType.DELETE
-                  || !call.permit().mayRead(interval)) {
+                  || !call.permit().permissions().mayRead(interval)) {
                 stopWatching();
                 lookUp(revision);
                 return true;
@@ -134,7 +134,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
 
   @Override
   void tick(long nowNanos) {
-    if (!call.permit().mayRead(KeyInterval.ofPrefix(QueueRequests.prefix(name)))) {
+    if (!call.permit().permissions().mayRead(KeyInterval.ofPrefix(QueueRequests.prefix(name)))) {
       fail(EtcdErrors.ofLock(EtcdErrors.permissionDenied(), call).getStatus());
     }
   }

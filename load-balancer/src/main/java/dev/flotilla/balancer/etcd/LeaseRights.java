@@ -25,7 +25,7 @@ final class LeaseRights {
 
   static CompletableFuture<?> check(EtcdStore store, EtcdCall call, Command command) {
     CompletableFuture<?> checked = CompletableFuture.completedFuture(true);
-    if (call.permit().mayWrite(KeyInterval.ALL)) {
+    if (call.permit().permissions().mayWrite(KeyInterval.ALL)) {
       return checked;
     }
     Set<Long> leases = new HashSet<>();
@@ -57,7 +57,7 @@ final class LeaseRights {
         .read(Query.newBuilder().setLease(get).build(), call.options())
         .thenCompose(answer -> {
           LeaseInfo page = answer.result().getLease();
-          call.requireLeased(page.getKeysList(), call.permit()::mayWrite);
+          call.requireLeased(page.getKeysList(), call.permit().permissions()::mayWrite);
           return page.getMore()
               ? checkKeys(store, call, lease, page.getKeysList().getLast())
               : CompletableFuture.completedFuture(true);

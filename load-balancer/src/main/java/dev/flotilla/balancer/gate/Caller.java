@@ -35,19 +35,20 @@ public final class Caller {
     return principal == null ? address : principal.user() + "@" + address;
   }
 
-  /** Whether the caller authenticated with a non-admin certificate. */
-  boolean hasNonAdminCertificate() {
-    return principal != null
-        && principal.credential().isEmpty()
-        && !principal.roles().contains(AccessRules.ROOT);
-  }
-
   /** Whether the caller's credential is no longer valid. */
   public boolean hasExpired() {
     return principal != null && !principal.isValid();
   }
 
+  /** While authentication is disabled, only a non-admin certificate is denied anything. */
   Permissions permissions(AccessRules rules) {
+    if (rules.isOpen()) {
+      boolean nonAdminCertificate =
+          principal != null
+              && principal.credential().isEmpty()
+              && !principal.roles().contains(AccessRules.ROOT);
+      return nonAdminCertificate ? Permissions.NON_ADMIN : Permissions.ALL;
+    }
     if (hasExpired()) {
       return Permissions.NONE;
     }

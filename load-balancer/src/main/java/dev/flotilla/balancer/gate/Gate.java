@@ -1,27 +1,18 @@
 package dev.flotilla.balancer.gate;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
-import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
-import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.ValueReader;
-import dev.flotilla.range.KeyInterval;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Admission control: checks permissions, sizes and quotas of all requests. Thread-safe. */
@@ -32,24 +23,14 @@ public final class Gate {
   /** The minimum memory quota per caller. It fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 16 << 20;
 
-  private static final int MAX_CALLER_QUERIES = 64;
-
-  /** Extra queries per caller, reserved for public endpoints such as health probes. */
-  private static final int PROBE_RESERVE = 16;
-
-  /** Limit of long-lived calls, such as watches. Each uses a few kilobytes. */
-  private static final int MAX_WAITING = 40_000;
-
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
   final KvService service;
   final ValueReader values;
+  final RequestBudget requests;
   final MemoryBudget memory;
   final BulkPacer pacer = new BulkPacer(System::nanoTime);
   private final GateLimits limits;
-  private final AtomicInteger operations = new AtomicInteger();
-  private final AtomicInteger waiting = new AtomicInteger();
-
   private final AccessControl access;
   private final AuditTrail audit;
 
@@ -70,15 +51,16 @@ public final class Gate {
     this.service = service;
     this.values = new ValueReader(service, System::nanoTime);
     this.limits = limits;
+    this.requests = new RequestBudget(limits.maxOperations());
     this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
-    Gauge.builder("flotilla_balancer_in_flight", operations, AtomicInteger::get)
+    Gauge.builder("flotilla_balancer_in_flight", requests, RequestBudget::operations)
         .description("Operations in flight.")
         .register(registry);
-    Gauge.builder("flotilla_balancer_waiting", waiting, AtomicInteger::get)
+    Gauge.builder("flotilla_balancer_waiting", requests, RequestBudget::waiting)
         .description("Calls that mostly wait: watches, lease renewals, waits for a lock.")
         .register(registry);
     Gauge.builder("flotilla_balancer_memory_bytes", this, Gate::memoryBytes)
-        .description("Memory of large requests and responses in flight.")
+        .description("Memory of large requests and responses in flight, and of watches.")
         .register(registry);
   }
 
@@ -86,7 +68,7 @@ public final class Gate {
     return limits;
   }
 
-  /** Memory of large requests and responses in flight. */
+  /** Memory of large requests and responses in flight, and of watches. */
   public long memoryBytes() {
     return memory.usedBytes();
   }
@@ -134,163 +116,24 @@ public final class Gate {
     }
   }
 
-  /**
-   * Whether the caller has this level. A non-admin certificate never gets {@code OPERATE} or higher
-   * while authentication is disabled.
-   */
   public boolean permits(Caller caller, Level needed) {
-    AccessRules rules = access.rules();
-    return rules.isOpen()
-        ? !needed.includes(Level.OPERATE) || !caller.hasNonAdminCertificate()
-        : caller.permissions(rules).includes(needed);
-  }
-
-  /** Checks permissions and the rate limit. Returns the refusal, or null if allowed. */
-  KvAnswer.@Nullable Failed authorise(Caller caller, KvRequest request) {
-    AccessRules rules = access.rules();
-    boolean audited = audit.wants(request.command());
-    return rules.isOpen() && !audited
-        ? null
-        : authorise(
-            caller,
-            rules,
-            granted -> OperationRules.permits(granted, request),
-            audited,
-            request.op().text(),
-            () -> OperationKeys.of(request));
-  }
-
-  KvAnswer.@Nullable Failed authorise(Caller caller, MvccRequest request) {
-    AccessRules rules = access.rules();
-    // Compaction is an administrative action, so it is always checked and audited.
-    boolean compacts = request instanceof MvccRequest.Execute write && write.command().hasCompact();
-    if (compacts && !permits(caller, Level.OPERATE)) {
-      audit.denied(caller, OperationKeys.name(request), OperationKeys.of(request));
-      return refused(FailureCode.FORBIDDEN, "permission denied");
-    }
-    boolean audited = compacts || audit.wants(request instanceof MvccRequest.Execute);
-    return rules.isOpen() && !audited
-        ? null
-        : authorise(
-            caller,
-            rules,
-            granted -> OperationRules.permits(granted, request),
-            audited,
-            OperationKeys.name(request),
-            () -> OperationKeys.of(request));
-  }
-
-  /** Watches are not rate-limited, because etcd's clients never retry a refused watch. */
-  KvAnswer.@Nullable Failed authoriseWatch(Caller caller, KeyInterval keys) {
-    AccessRules rules = access.rules();
-    List<ByteString> first = List.of(keys.start());
-    if (!rules.isOpen() && !caller.permissions(rules).mayRead(keys)) {
-      audit.denied(caller, "watch", first);
-      return refused(FailureCode.FORBIDDEN, "permission denied");
-    }
-    return audit.wants(false) ? auditOperation(caller, "watch", first) : null;
-  }
-
-  private KvAnswer.@Nullable Failed authorise(
-      Caller caller,
-      AccessRules rules,
-      Predicate<Permissions> permits,
-      boolean audited,
-      String text,
-      Supplier<List<ByteString>> keys) {
-    if (!rules.isOpen()) {
-      Permissions granted = caller.permissions(rules);
-      if (!permits.test(granted)) {
-        audit.denied(caller, text, keys.get());
-        return refused(FailureCode.FORBIDDEN, "permission denied");
-      }
-      int perSecond = granted.operationsPerSecond();
-      if (perSecond > 0 && !caller.usage.rate.tryTake(perSecond, System.nanoTime())) {
-        return refused(
-            FailureCode.OVERLOADED,
-            caller.usage.name + " may execute " + perSecond + " operations a second");
-      }
-    }
-    return audited ? auditOperation(caller, text, keys.get()) : null;
-  }
-
-  private KvAnswer.@Nullable Failed auditOperation(
-      Caller caller, String text, List<ByteString> keys) {
-    return audit.operation(caller, text, keys)
-        ? null
-        : refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
+    return caller.permissions(access.rules()).includes(needed);
   }
 
   /** Admits one operation; null when too many are in flight. */
   public @Nullable Permit enter(Caller caller) {
-    pacer.countRequest();
-    return enter(caller, limits.maxOperations());
+    return enter(caller, RequestKind.OPERATION);
   }
 
-  /** Admits one more operation of a batch. Batches may use only half of the limit. */
-  @Nullable Permit enterBatch(Caller caller) {
-    return enter(caller, limits.maxOperations() / 2);
+  /** Admits one request; null when too many of its kind are in flight. */
+  public @Nullable Permit enter(Caller caller, RequestKind kind) {
+    Permit permit = uncounted(caller);
+    return permit.countAs(kind) ? permit : null;
   }
 
-  private @Nullable Permit enter(Caller caller, int maxOperations) {
-    int share = Math.max(1, maxOperations / GateLimits.CALLER_SHARE);
-    if (caller.usage.operations.incrementAndGet() > share) {
-      caller.usage.operations.decrementAndGet();
-      return null;
-    }
-    if (operations.incrementAndGet() > maxOperations) {
-      end(caller);
-      return null;
-    }
-    return new Permit(this, caller, Permit.Counted.OPERATION);
-  }
-
-  /**
-   * Admits a long-lived call, such as a watch; null when too many are open. It does not count
-   * against the operation limit, because clients never retry a refused watch.
-   */
-  public @Nullable Permit enterToWait(Caller caller) {
-    Permit permit = new Permit(this, caller, Permit.Counted.NOTHING);
-    return permit.becomeWaiting() ? permit : null;
-  }
-
-  /**
-   * Admits a request about the cluster, which executes no operation. These are limited for each
-   * caller only, so that probes and operators are served however many operations are in flight.
-   *
-   * @param level that the request needs
-   */
-  public boolean enterQuery(Caller caller, Level level) {
-    int max = MAX_CALLER_QUERIES + (level == Level.ANYONE ? PROBE_RESERVE : 0);
-    if (caller.usage.queries.incrementAndGet() > max) {
-      leaveQuery(caller);
-      return false;
-    }
-    return true;
-  }
-
-  public void leaveQuery(Caller caller) {
-    caller.usage.queries.decrementAndGet();
-  }
-
-  boolean enterWaiting(Caller caller) {
-    boolean admitted =
-        caller.usage.waiting.incrementAndGet() <= MAX_WAITING / GateLimits.CALLER_SHARE
-            & waiting.incrementAndGet() <= MAX_WAITING;
-    if (!admitted) {
-      leaveWaiting(caller);
-    }
-    return admitted;
-  }
-
-  void leaveWaiting(Caller caller) {
-    waiting.decrementAndGet();
-    caller.usage.waiting.decrementAndGet();
-  }
-
-  void end(Caller caller) {
-    operations.decrementAndGet();
-    caller.usage.operations.decrementAndGet();
+  /** A permit that is not counted as a request in flight until {@link Permit#countAs}. */
+  public Permit uncounted(Caller caller) {
+    return new Permit(this, caller);
   }
 
   /** Validates key and value sizes. Returns the refusal, or null if the request is valid. */
@@ -326,7 +169,7 @@ public final class Gate {
             "the " + what + " has " + bytes.length + " bytes, more than " + max);
   }
 
-  private static KvAnswer.Failed refused(FailureCode code, String message) {
+  static KvAnswer.Failed refused(FailureCode code, String message) {
     return new KvAnswer.Failed(0, 0, code, OutcomeCode.NOT_APPLIED, message);
   }
 }

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.gate;
 
-import dev.flotilla.balancer.access.AccessRules;
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.MvccRequest;
@@ -22,59 +22,61 @@ public final class Permit implements AutoCloseable {
 
   private static final int UNPACED_BYTES = 1 << 20;
 
-  /** Memory limit for the watches of one caller: their keys plus a fixed overhead each. */
-  private static final int MAX_WATCH_BYTES = 32 << 20;
-
   private final Gate gate;
   private final Caller caller;
 
-  private Counted counted;
+  /** Null = not counted, for example because the permit of its batch is. */
+  private @Nullable RequestKind counted;
+
   private long receivedBytes;
   private long bulkBytes;
 
   // Guarded by this: a caller may disconnect while its operation still waits for memory.
   private long reservedBytes;
-  private long watchBytes;
   private boolean closed;
 
-  /** The limit that this permit counts against. */
-  enum Counted {
-    OPERATION,
-    WAITING,
-    /** No limit, for example because a parent permit is already counted. */
-    NOTHING
-  }
-
-  Permit(Gate gate, Caller caller, Counted counted) {
+  Permit(Gate gate, Caller caller) {
     this.gate = gate;
     this.caller = caller;
-    this.counted = counted;
+  }
+
+  // ---- requests in flight ----
+
+  /**
+   * Counts this permit as a request of this kind, instead of what it counted as before.
+   *
+   * @return false when too many are in flight; nothing has changed then
+   */
+  public boolean countAs(RequestKind kind) {
+    if (kind == RequestKind.OPERATION) {
+      gate.pacer.countRequest();
+    }
+    if (!gate.requests.tryReserve(caller.usage, kind)) {
+      return false;
+    }
+    stopCounting();
+    counted = kind;
+    return true;
+  }
+
+  private void stopCounting() {
+    if (counted != null) {
+      gate.requests.release(caller.usage, counted);
+      counted = null;
+    }
   }
 
   /** A child permit that is counted as part of this batch, for one operation at a time. */
   public Permit sequentialChild() {
-    return new Permit(gate, caller, Counted.NOTHING);
+    return gate.uncounted(caller);
   }
 
   /** A permit for another concurrent operation of this batch; null when too many are in flight. */
   public @Nullable Permit tryConcurrentChild() {
-    return gate.enterBatch(caller);
+    return gate.enter(caller, RequestKind.BATCHED);
   }
 
-  /**
-   * Moves this permit from the operation limit to the limit for long-lived calls, such as watches
-   * and lock waits.
-   *
-   * @return false when too many calls wait; the permit then still counts as an operation
-   */
-  public boolean becomeWaiting() {
-    if (!gate.enterWaiting(caller)) {
-      return false;
-    }
-    leave();
-    counted = Counted.WAITING;
-    return true;
-  }
+  // ---- memory ----
 
   /**
    * Counts bytes of the request as they arrive.
@@ -85,7 +87,30 @@ public final class Permit implements AutoCloseable {
     receivedBytes += bytes;
     long needed = receivedBytes <= Gate.SMALL_BYTES ? 0 : COPIES * receivedBytes;
     long missing = needed - reservedBytes();
-    return missing <= 0 || (gate.memory.tryReserve(caller.usage, missing) && keep(missing));
+    return missing <= 0 || tryHold(missing);
+  }
+
+  /** Reserves memory until {@link #release} or close, without waiting; false when there is none. */
+  public boolean tryHold(long bytes) {
+    return gate.memory.tryReserve(caller.usage, bytes) && keep(bytes);
+  }
+
+  /**
+   * Waits for memory for an answer until the timeout.
+   *
+   * @return whether the memory was reserved; false once the permit is closed
+   */
+  public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
+    long needed = (long) COPIES * bytes;
+    return gate.memory
+        .reserve(caller.usage, needed)
+        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
+        .thenApply(reserved -> reserved && keep(needed));
+  }
+
+  /** The largest response that fits the caller's memory quota. */
+  public long maxAnswerBytes() {
+    return gate.memory.maxCallerBytes() / COPIES;
   }
 
   private synchronized long reservedBytes() {
@@ -104,6 +129,20 @@ public final class Permit implements AutoCloseable {
     return false;
   }
 
+  /** Releases memory, at most as much as this permit still holds. */
+  public void release(long bytes) {
+    long released;
+    synchronized (this) {
+      released = Math.min(bytes, reservedBytes);
+      reservedBytes -= released;
+    }
+    if (released > 0) {
+      gate.memory.release(caller.usage, released);
+    }
+  }
+
+  // ---- operations ----
+
   /**
    * Executes an operation. A large value is left out of the answer. The future never completes
    * exceptionally.
@@ -115,66 +154,11 @@ public final class Permit implements AutoCloseable {
         : CompletableFuture.completedFuture(refused);
   }
 
-  private KvAnswer.@Nullable Failed decide(KvRequest request) {
-    KvAnswer.Failed refused = gate.check(request);
-    return refused == null ? gate.authorise(caller, request) : refused;
-  }
-
   /** Lists keys. The answer is {@link KvAnswer.Keys}, or a failure. */
   public CompletableFuture<KvAnswer> list(
       MergingScan walk, KvRequest.Scan scan, CallOptions options) {
     KvAnswer.Failed refused = decide(scan);
     return refused == null ? walk.page(scan, options) : CompletableFuture.completedFuture(refused);
-  }
-
-  /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
-  public KvAnswer.@Nullable Failed decide(MvccRequest request) {
-    return gate.authorise(caller, request);
-  }
-
-  /** Authorises a new watch. Returns the refusal, or null if allowed. */
-  public KvAnswer.@Nullable Failed decideWatch(KeyInterval keys) {
-    return gate.authoriseWatch(caller, keys);
-  }
-
-  /** Reserves memory for a watch until release or close; false when over the caller's limit. */
-  public synchronized boolean holdWatch(long bytes) {
-    if (closed) {
-      return false;
-    }
-    watchBytes += bytes;
-    if (caller.usage.watchBytes.addAndGet(bytes) > MAX_WATCH_BYTES) {
-      releaseWatch(bytes);
-      return false;
-    }
-    return true;
-  }
-
-  public synchronized void releaseWatch(long bytes) {
-    if (!closed) {
-      watchBytes -= bytes;
-      caller.usage.watchBytes.addAndGet(-bytes);
-    }
-  }
-
-  /** False once the user is removed, or the credential is revoked or expired. */
-  public boolean isUser() {
-    return gate.permits(caller, Level.USER);
-  }
-
-  /**
-   * Whether the caller may read the whole interval. Watches must check before each event, because
-   * permissions can be revoked.
-   */
-  public boolean mayRead(KeyInterval keys) {
-    AccessRules rules = gate.access().rules();
-    return rules.isOpen() || caller.permissions(rules).mayRead(keys);
-  }
-
-  /** As {@link #mayRead}. */
-  public boolean mayWrite(KeyInterval keys) {
-    AccessRules rules = gate.access().rules();
-    return rules.isOpen() || caller.permissions(rules).mayWrite(keys);
   }
 
   /** Reads a value of any size. Waits for memory if the value is large. */
@@ -206,6 +190,63 @@ public final class Permit implements AutoCloseable {
     }
   }
 
+  // ---- permissions ----
+
+  private KvAnswer.@Nullable Failed decide(KvRequest request) {
+    KvAnswer.Failed refused = gate.check(request);
+    boolean audited = audit().wants(request.command());
+    return refused != null || needsNoCheck(audited)
+        ? refused
+        : authorise(Operation.of(request), audited, true);
+  }
+
+  /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
+  public KvAnswer.@Nullable Failed decide(MvccRequest request) {
+    // Compaction is an administrative action, so it is always checked and audited.
+    boolean audited =
+        request instanceof MvccRequest.Execute write
+            ? write.command().hasCompact() || audit().wants(true)
+            : audit().wants(false);
+    return needsNoCheck(audited) ? null : authorise(Operation.of(request), audited, true);
+  }
+
+  /**
+   * Authorises a new watch. Returns the refusal, or null if allowed. Watches are not rate-limited,
+   * because etcd's clients never retry a refused watch.
+   */
+  public KvAnswer.@Nullable Failed decideWatch(KeyInterval keys) {
+    return authorise(Operation.watch(keys), audit().wants(false), false);
+  }
+
+  private boolean needsNoCheck(boolean audited) {
+    return !audited && gate.access().rules().isOpen();
+  }
+
+  private KvAnswer.@Nullable Failed authorise(
+      Operation operation, boolean audited, boolean rateLimited) {
+    Permissions granted = permissions();
+    if (!operation.isPermitted(granted)) {
+      audit().denied(caller, operation.name(), operation.keys());
+      return Gate.refused(FailureCode.FORBIDDEN, "permission denied");
+    }
+    int perSecond = granted.operationsPerSecond();
+    if (rateLimited && perSecond > 0 && !caller.usage.rate.tryTake(perSecond, System.nanoTime())) {
+      String reason = caller.usage.name + " may execute " + perSecond + " operations a second";
+      return Gate.refused(FailureCode.OVERLOADED, reason);
+    }
+    return !audited || audit().operation(caller, operation.name(), operation.keys())
+        ? null
+        : Gate.refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
+  }
+
+  /**
+   * What the caller may do now. Calls that stay open must ask before each event: a user can be
+   * removed, and a credential can be revoked or expire.
+   */
+  public Permissions permissions() {
+    return caller.permissions(gate.access().rules());
+  }
+
   public Caller caller() {
     return caller;
   }
@@ -214,45 +255,12 @@ public final class Permit implements AutoCloseable {
     return gate.audit();
   }
 
-  /** The largest response that fits the caller's memory quota. */
-  public long maxAnswerBytes() {
-    return gate.memory.maxCallerBytes() / COPIES;
-  }
-
-  /**
-   * Waits for memory until the timeout.
-   *
-   * @return whether the memory was reserved; false once the permit is closed
-   */
-  public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
-    long needed = (long) COPIES * bytes;
-    return gate.memory
-        .reserve(caller.usage, needed)
-        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
-        .thenApply(reserved -> reserved && keep(needed));
-  }
-
   @Override
   public void close() {
-    long bytes;
     synchronized (this) {
-      releaseWatch(watchBytes);
       closed = true;
-      bytes = reservedBytes;
-      reservedBytes = 0;
     }
-    if (bytes > 0) {
-      gate.memory.release(caller.usage, bytes);
-    }
-    leave();
-  }
-
-  private void leave() {
-    switch (counted) {
-      case OPERATION -> gate.end(caller);
-      case WAITING -> gate.leaveWaiting(caller);
-      case NOTHING -> {}
-    }
-    counted = Counted.NOTHING;
+    release(Long.MAX_VALUE);
+    stopCounting();
   }
 }

@@ -1,15 +1,11 @@
 package dev.flotilla.balancer.gate;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /** Resource usage of one user, or of all anonymous callers from one address. */
 final class Usage {
   final String name;
-  final AtomicInteger operations = new AtomicInteger();
-  final AtomicInteger queries = new AtomicInteger();
-  final AtomicInteger waiting = new AtomicInteger();
-  final AtomicLong watchBytes = new AtomicLong();
+  final AtomicIntegerArray requests = new AtomicIntegerArray(RequestBudget.POOLS);
   final RateLimit rate = new RateLimit();
   final RateLimit denials = new RateLimit();
 

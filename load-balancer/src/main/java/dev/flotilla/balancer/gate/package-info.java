@@ -1,7 +1,9 @@
 /**
  * Admission control. Every operation of every protocol passes the gate, including each operation of
- * a batch. The gate checks permissions and sizes, and limits operations in flight per caller and in
- * total. Protocol packages only translate.
+ * a batch. The gate checks permissions and sizes. Protocol packages only translate.
+ *
+ * <p>A request is counted against two limits, each with a share per caller: the {@link
+ * dev.flotilla.balancer.gate.RequestBudget} of requests in flight, and memory.
  *
  * <p>Memory is limited in two ways. Small requests and small values, up to {@link
  * dev.flotilla.balancer.gate.Gate#SMALL_BYTES}, are limited by their number. Everything larger

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
@@ -206,7 +205,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       if (!expectsContinue && next.headers().contains(HttpHeaderNames.EXPECT)) {
         throw HttpProblem.refused(417, "BAD_REQUEST", "only 100-continue can be expected");
       }
-      admit(next, path, query);
+      Permit permit = port.gate.uncounted(callers.of(next.headers(), route.level(), path));
+      // Stored first, so that the request is released if it is refused.
+      request = new WebRequest(this, next, path, query, route, permit);
+      request.admit();
       if (expectsContinue) {
         channel.writeAndFlush(
             new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
@@ -232,18 +234,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     int authority = uri.startsWith("/") ? -1 : uri.indexOf("://");
     int path = authority < 0 ? 0 : uri.indexOf('/', authority + 3);
     return path < 0 ? "/" : uri.substring(path);
-  }
-
-  private void admit(HttpRequest next, String path, @Nullable String query) {
-    Caller caller = callers.of(next.headers(), route.level(), path);
-    Permit permit = route.admitted() ? port.gate.enter(caller) : null;
-    if (route.admitted() && permit == null) {
-      throw HttpProblem.overloaded(429, "too many requests are in flight");
-    }
-    // Stored before the check, so that the request is released if the check throws.
-    WebRequest incoming = new WebRequest(this, next, path, query, route, caller, permit);
-    request = incoming;
-    incoming.check();
   }
 
   private static void checkDecoded(DecoderResult result) {
@@ -275,7 +265,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       incoming.add(part.content());
       if (part instanceof LastHttpContent) {
         received = true;
-        incoming.complete(port.gate);
+        incoming.complete();
       }
     } catch (HttpProblem e) {
       refuse(e);
@@ -464,7 +454,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     WebRequest done = request;
     request = null;
     if (done != null) {
-      done.close(port.gate);
+      done.permit().close();
     }
   }
 

@@ -116,8 +116,8 @@ public final class Routes {
    *
    * @param path ends in {@code /{name}} if any text may follow, including slashes
    * @param maxBodyBytes a larger body is refused with 413
-   * @param admitted whether the request counts towards the limit of requests in flight; operators'
-   *     routes do not, so that they work under overload
+   * @param admitted whether the request counts as an operation; operators' routes count as queries,
+   *     so that they work under overload
    * @param level that a caller needs. With {@link Level#USER}, key permissions are checked per
    *     operation
    * @param errors converts a failure into a response

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Caller;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.Routes.Route;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -25,31 +25,24 @@ public final class WebRequest {
   private final @Nullable String query;
   private final int maxBodyBytes;
   private final int announcedBytes;
-  private final Level level;
-  private final Caller caller;
-  private final @Nullable Permit permit;
+  private final Route route;
+  private final Permit permit;
   private byte[] body = {};
   private int received;
-  private boolean isQuery;
 
-  /**
-   * @param permit null on routes for operators
-   */
   WebRequest(
       HttpConnection connection,
       HttpRequest head,
       String path,
       @Nullable String query,
       Route route,
-      Caller caller,
-      @Nullable Permit permit) {
+      Permit permit) {
     this.connection = connection;
     this.head = head;
     this.path = path;
     this.query = query;
     this.maxBodyBytes = route.maxBodyBytes();
-    this.level = route.level();
-    this.caller = caller;
+    this.route = route;
     this.permit = permit;
     this.announcedBytes = (int) Math.min(HttpUtil.getContentLength(head, 0L), maxBodyBytes);
   }
@@ -78,18 +71,11 @@ public final class WebRequest {
   }
 
   public Caller caller() {
-    return caller;
+    return permit.caller();
   }
 
-  /**
-   * The permit through which the handler executes operations.
-   *
-   * @throws IllegalStateException on a route for operators, which has none
-   */
+  /** The permit through which the handler executes operations. */
   public Permit permit() {
-    if (permit == null) {
-      throw new IllegalStateException(path + " executes no operations");
-    }
     return permit;
   }
 
@@ -104,9 +90,12 @@ public final class WebRequest {
   // ---- receiving ----
 
   /**
-   * @throws HttpProblem when the announced body cannot be accepted
+   * @throws HttpProblem when too many requests are in flight, or the announced body is refused
    */
-  void check() {
+  void admit() {
+    if (route.admitted()) {
+      countAs(RequestKind.OPERATION);
+    }
     if (maxBodyBytes == 0) {
       return;
     }
@@ -140,7 +129,7 @@ public final class WebRequest {
     if (count > maxBodyBytes - received) {
       throw tooLarge();
     }
-    if (permit != null && !permit.receive(count)) {
+    if (!permit.receive(count)) {
       throw HttpProblem.overloaded(429, "the requests in flight use all memory for requests");
     }
     int needed = received + count;
@@ -152,24 +141,21 @@ public final class WebRequest {
   }
 
   /**
-   * Completes the body, and admits a request that has no permit. Such requests are small and count
-   * only once fully received, so stalled senders cannot use up the limit.
+   * Completes the body, and admits a query. Queries are small and count only once fully received,
+   * so stalled senders cannot use up the limit.
    *
    * @throws HttpProblem 429
    */
-  void complete(Gate gate) {
-    isQuery = permit == null && gate.enterQuery(caller, level);
-    if (permit == null && !isQuery) {
-      throw HttpProblem.overloaded(429, "too many requests are in flight");
+  void complete() {
+    if (!route.admitted()) {
+      countAs(route.level() == Level.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);
   }
 
-  void close(Gate gate) {
-    if (permit != null) {
-      permit.close();
-    } else if (isQuery) {
-      gate.leaveQuery(caller);
+  private void countAs(RequestKind kind) {
+    if (!permit.countAs(kind)) {
+      throw HttpProblem.overloaded(429, "too many requests are in flight");
     }
   }
 }

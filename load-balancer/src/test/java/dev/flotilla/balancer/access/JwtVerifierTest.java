@@ -25,6 +25,7 @@ import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.testing.Fuzzer;
@@ -108,11 +109,13 @@ final class JwtVerifierTest {
     String bearer = "Bearer " + signed(claims());
     Principal principal = access.identify(access.rules(), bearer).orElseThrow();
     KeyInterval watched = KeyInterval.ofPrefix(ByteString.copyFromUtf8("app/"));
-    try (Permit watch = gate.enterToWait(gate.connect("10.0.0.1", principal))) {
-      assertThat(watch.mayRead(watched)).isTrue();
-      assertThat(watch.mayWrite(watched)).as("a right of the cluster's user admin").isFalse();
+    try (Permit watch = gate.enter(gate.connect("10.0.0.1", principal), RequestKind.WAITING)) {
+      assertThat(watch.permissions().mayRead(watched)).isTrue();
+      assertThat(watch.permissions().mayWrite(watched))
+          .as("a right of the cluster's user admin")
+          .isFalse();
       now = now.plusSeconds(600);
-      assertThat(watch.mayRead(watched)).isFalse();
+      assertThat(watch.permissions().mayRead(watched)).isFalse();
     }
     assertThat(access.identify(access.rules(), bearer)).isEmpty();
   }

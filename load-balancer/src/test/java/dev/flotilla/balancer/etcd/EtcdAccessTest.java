@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.AuthUserChangePasswordRequest;
 import dev.flotilla.proto.etcd.v3.AuthUserListRequest;
@@ -40,6 +41,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -53,8 +55,14 @@ import org.junit.jupiter.api.Test;
 final class EtcdAccessTest {
   private static final TestAccess ACCESS = new TestAccess();
   private static final Queue<String> AUDIT = new ConcurrentLinkedQueue<>();
+
+  /** A caller's share of memory is 32 MiB. */
+  private static final GateLimits LIMITS =
+      new GateLimits(4_096, 1 << 20, 8_192, 128 << 20, Duration.ofSeconds(5));
+
   private static final TestEtcd ETCD =
-      new TestEtcd(ACCESS, new AuditTrail.Options(AuditTrail.Operations.ALL, false), AUDIT::add);
+      new TestEtcd(
+          ACCESS, LIMITS, new AuditTrail.Options(AuditTrail.Operations.ALL, false), AUDIT::add);
   private static final String DENIED = "PERMISSION_DENIED etcdserver: permission denied";
 
   @AfterAll

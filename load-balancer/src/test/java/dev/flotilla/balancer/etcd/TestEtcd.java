@@ -5,6 +5,7 @@ import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.connection.ThreadTimer;
@@ -46,15 +47,16 @@ final class TestEtcd implements AutoCloseable {
   }
 
   TestEtcd(AccessSource access) {
-    this(access, AuditTrail.Options.DEFAULT, _ -> {});
+    this(access, TestGates.LIMITS, AuditTrail.Options.DEFAULT, _ -> {});
   }
 
-  TestEtcd(AccessSource access, AuditTrail.Options audit, AuditTrail.Sink lines) {
+  TestEtcd(
+      AccessSource access, GateLimits limits, AuditTrail.Options audit, AuditTrail.Sink lines) {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     Gate gate =
         new Gate(
             new NoGroups(),
-            TestGates.LIMITS,
+            limits,
             new AccessControl(access, null),
             new AuditTrail(audit, lines, meters),
             meters);

@@ -53,7 +53,7 @@ final class AuditTrailTest {
     Caller operator =
         gate.connect("10.0.0.1", gate.access().identify(gate.access().rules(), "operator").get());
     Command compact = Command.newBuilder().setCompact(Compact.getDefaultInstance()).build();
-    assertThat(gate.authorise(operator, new MvccRequest.Execute(1, compact))).isNull();
+    assertThat(gate.enter(operator).decide(new MvccRequest.Execute(1, compact))).isNull();
     assertThat(written.poll(10, TimeUnit.SECONDS)).contains("operator@10.0.0.1", "compact");
   }
 
@@ -65,12 +65,12 @@ final class AuditTrailTest {
             1, Command.newBuilder().setCompact(Compact.getDefaultInstance()).build());
     Principal user = new Principal("ann", Set.of(), ByteString.EMPTY);
     Principal admin = new Principal("admin", Set.of(AccessRules.ROOT), ByteString.EMPTY);
-    assertThat(gate.authorise(gate.connect("10.0.0.1", user), compact))
+    assertThat(gate.enter(gate.connect("10.0.0.1", user)).decide(compact))
         .isInstanceOfSatisfying(
             KvAnswer.Failed.class,
             failed -> assertThat(failed.code()).isEqualTo(FailureCode.FORBIDDEN));
-    assertThat(gate.authorise(gate.connect("10.0.0.1", admin), compact)).isNull();
-    assertThat(gate.authorise(gate.connect("10.0.0.1"), compact)).as("without TLS").isNull();
+    assertThat(gate.enter(gate.connect("10.0.0.1", admin)).decide(compact)).isNull();
+    assertThat(gate.enter(gate.connect("10.0.0.1")).decide(compact)).as("without TLS").isNull();
   }
 
   private static KvAnswer put(Gate gate, Caller caller) {

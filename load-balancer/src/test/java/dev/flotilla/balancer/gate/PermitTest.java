@@ -8,9 +8,11 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class PermitTest {
@@ -29,6 +31,39 @@ final class PermitTest {
 
     assertThat(reserve(permit)).isCompletedWithValue(false);
     assertThat(gate.memoryBytes()).isZero();
+  }
+
+  @Test
+  void watchesAndLargeValuesShareTheirCallersMemory() {
+    Permit watches = gate.enter(gate.connect("somebody"), RequestKind.WAITING);
+    assertThat(watches.tryHold(Permit.COPIES * watches.maxAnswerBytes() - MEGABYTE)).isTrue();
+    Permit reader = gate.enter(gate.connect("somebody"));
+    CompletableFuture<Boolean> value = reserve(reader);
+    assertThat(value).isNotDone();
+
+    watches.release(MEGABYTE);
+    assertThat(value).isCompletedWithValue(true);
+
+    watches.close();
+    watches.release(MEGABYTE); // a watch ends on another thread than its stream
+    assertThat(gate.memoryBytes()).isEqualTo(Permit.COPIES * MEGABYTE);
+  }
+
+  @Test
+  void eachKindOfRequestFindsItsRoomWhateverTheOthersUse() {
+    Caller caller = gate.connect("somebody");
+    assertThat(
+            Stream.of(
+                    RequestKind.BATCHED,
+                    RequestKind.OPERATION,
+                    RequestKind.WAITING,
+                    RequestKind.QUERY,
+                    RequestKind.PROBE)
+                .map(kind ->
+                    Stream.generate(() -> gate.enter(caller, kind))
+                        .takeWhile(Objects::nonNull)
+                        .count()))
+        .containsExactly(1_024L, 1_024L, 10_000L, 64L, 16L);
   }
 
   private static CompletableFuture<Boolean> reserve(Permit permit) {

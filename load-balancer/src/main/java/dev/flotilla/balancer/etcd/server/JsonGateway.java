@@ -3,6 +3,7 @@ package dev.flotilla.balancer.etcd.server;
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.etcd.Admission;
 import dev.flotilla.balancer.etcd.MethodLevels;
+import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
@@ -92,7 +93,7 @@ final class JsonGateway {
     MethodDescriptor<Message, Message> method = definition.getMethodDescriptor();
     // Over HTTP a keep-alive call is short-lived: it ends after its last response.
     boolean waits = Admission.waits(method) && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
-    if (waits && !request.permit().becomeWaiting()) {
+    if (waits && !request.permit().countAs(RequestKind.WAITING)) {
       return CompletableFuture.completedFuture(JsonErrors.response(Admission.REFUSED));
     }
     JsonAnswers answers =

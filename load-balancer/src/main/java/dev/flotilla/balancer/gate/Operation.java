@@ -1,0 +1,156 @@
+package dev.flotilla.balancer.gate;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.Compare;
+import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.range.KeyInterval;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * What a request needs permission for, and what the audit log says about it. A write also needs
+ * read permission if its result reveals the key's state, through a condition, an old value or a
+ * sum.
+ *
+ * @param name as in {@code put}, {@code txn} or {@code grant_lease}
+ */
+record Operation(String name, Level level, List<Use> uses) {
+
+  /** Keys that an operation reads, writes or both. */
+  record Use(KeyInterval keys, boolean reads, boolean writes) {}
+
+  boolean isPermitted(Permissions granted) {
+    for (Use use : uses) {
+      if ((use.reads && !granted.mayRead(use.keys))
+          || (use.writes && !granted.mayWrite(use.keys))) {
+        return false;
+      }
+    }
+    return granted.includes(level);
+  }
+
+  /** The start key of each comparison and operation. */
+  List<ByteString> keys() {
+    return uses.stream().map(use -> use.keys.start()).toList();
+  }
+
+  static Operation watch(KeyInterval keys) {
+    return new Operation("watch", Level.USER, read(keys));
+  }
+
+  static Operation of(KvRequest request) {
+    List<Use> uses =
+        switch (request) {
+          case KvRequest.Get get -> read(key(get.key()));
+          case KvRequest.Put put -> write(put.key(), put.precondition(), false);
+          case KvRequest.Delete delete ->
+              write(delete.key(), delete.precondition(), delete.returnValue());
+          case KvRequest.Touch touch ->
+              write(touch.key(), touch.precondition(), touch.returnValue());
+          case KvRequest.Add add -> write(add.key(), Precondition.NONE, true);
+          case KvRequest.Scan scan -> read(scan.range());
+          case KvRequest.Probe _ -> List.of();
+        };
+    Level level = request instanceof KvRequest.Probe ? Level.OBSERVE : Level.USER;
+    return new Operation(request.op().text(), level, uses);
+  }
+
+  private static List<Use> read(KeyInterval keys) {
+    return List.of(new Use(keys, true, false));
+  }
+
+  private static List<Use> write(byte[] key, Precondition condition, boolean returnsState) {
+    boolean reads = returnsState || !(condition instanceof Precondition.None);
+    return List.of(new Use(key(key), reads, true));
+  }
+
+  private static KeyInterval key(byte[] key) {
+    return KeyInterval.ofKey(UnsafeByteOperations.unsafeWrap(key));
+  }
+
+  /**
+   * @throws IllegalArgumentException for a request that no protocol lets a client make
+   */
+  static Operation of(MvccRequest request) {
+    List<Use> uses = new ArrayList<>();
+    return switch (request) {
+      case MvccRequest.Execute(_, Command command) -> {
+        add(command.getTxn(), uses);
+        yield new Operation(name(command.getOpCase()), level(command), uses);
+      }
+      case MvccRequest.Read(_, Query query, _, _, _) -> {
+        if (query.hasRange()) {
+          uses.add(use(query.getRange()));
+        }
+        add(query.getTxn(), uses);
+        yield new Operation(name(query.getOpCase()), level(query), uses);
+      }
+    };
+  }
+
+  private static String name(Enum<?> operation) {
+    return operation.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static Level level(Command command) {
+    return switch (command.getOpCase()) {
+      // A lease's keys must be read from the group, so LeaseRights checks them.
+      case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Level.USER;
+      case COMPACT -> Level.OPERATE;
+      case CONFIGURE, TICK, OP_NOT_SET -> throw new IllegalArgumentException("an internal command");
+    };
+  }
+
+  private static Level level(Query query) {
+    return switch (query.getOpCase()) {
+      case RANGE, TXN, LEASE, LEASES, STATE -> Level.USER;
+      // History is read once for all watches; each watch is checked for its own keys.
+      case EVENTS -> Level.ADMIN;
+      case OP_NOT_SET -> throw new IllegalArgumentException("an empty query");
+    };
+  }
+
+  /** Adds both branches, so that a refusal does not reveal the result of the comparison. */
+  private static void add(TxnRequest txn, List<Use> uses) {
+    for (Compare compare : txn.getCompareList()) {
+      uses.add(new Use(KeyInterval.of(compare.getKey(), compare.getRangeEnd()), true, false));
+    }
+    for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+      for (RequestOp operation : branch) {
+        switch (operation.getRequestCase()) {
+          case REQUEST_RANGE -> uses.add(use(operation.getRequestRange()));
+          case REQUEST_PUT -> uses.add(use(operation.getRequestPut()));
+          case REQUEST_DELETE_RANGE -> uses.add(use(operation.getRequestDeleteRange()));
+          case REQUEST_TXN -> add(operation.getRequestTxn(), uses);
+          case REQUEST_NOT_SET -> {} // the group refuses it
+        }
+      }
+    }
+  }
+
+  private static Use use(RangeRequest range) {
+    return new Use(KeyInterval.of(range.getKey(), range.getRangeEnd()), true, false);
+  }
+
+  private static Use use(PutRequest put) {
+    boolean reads = put.getPrevKv() || put.getIgnoreValue() || put.getIgnoreLease();
+    return new Use(KeyInterval.ofKey(put.getKey()), reads, true);
+  }
+
+  private static Use use(DeleteRangeRequest delete) {
+    return new Use(KeyInterval.of(delete.getKey(), delete.getRangeEnd()), delete.getPrevKv(), true);
+  }
+}

@@ -1,0 +1,75 @@
+package dev.flotilla.balancer.gate;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.Stream;
+
+/**
+ * Limits the requests in flight, in total and per caller. A request takes one place in one of three
+ * pools, so that operations, queries and waiting calls cannot crowd each other out. Thread-safe.
+ */
+final class RequestBudget {
+  static final int POOLS = 3;
+  private static final int OPERATIONS = 0;
+  private static final int QUERIES = 1;
+  private static final int WAITING = 2;
+
+  private static final int MAX_CALLER_QUERIES = 64;
+  private static final int PROBE_RESERVE = 16;
+
+  /** Each waiting call uses a few kilobytes. */
+  private static final int MAX_WAITING = 40_000;
+
+  /** How full a pool may become through requests of one kind. */
+  private record Limit(int pool, int max, int callerMax) {
+    static Limit shared(int pool, int max) {
+      return new Limit(pool, max, Math.max(1, max / GateLimits.CALLER_SHARE));
+    }
+  }
+
+  private final List<Limit> limits;
+  private final AtomicIntegerArray used = new AtomicIntegerArray(POOLS);
+
+  RequestBudget(int maxOperations) {
+    limits = Stream.of(RequestKind.values()).map(kind -> limit(kind, maxOperations)).toList();
+  }
+
+  /** Queries have no total, so that no caller can keep another one's probes out. */
+  private static Limit limit(RequestKind kind, int maxOperations) {
+    return switch (kind) {
+      case OPERATION -> Limit.shared(OPERATIONS, maxOperations);
+      case BATCHED -> Limit.shared(OPERATIONS, maxOperations / 2);
+      case QUERY -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES);
+      case PROBE -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES + PROBE_RESERVE);
+      case WAITING -> Limit.shared(WAITING, MAX_WAITING);
+    };
+  }
+
+  /** Takes a place; false when a limit would be exceeded. */
+  boolean tryReserve(Usage caller, RequestKind kind) {
+    Limit limit = limits.get(kind.ordinal());
+    if (caller.requests.incrementAndGet(limit.pool) > limit.callerMax) {
+      caller.requests.decrementAndGet(limit.pool);
+      return false;
+    }
+    if (used.incrementAndGet(limit.pool) > limit.max) {
+      release(caller, kind);
+      return false;
+    }
+    return true;
+  }
+
+  void release(Usage caller, RequestKind kind) {
+    int pool = limits.get(kind.ordinal()).pool;
+    used.decrementAndGet(pool);
+    caller.requests.decrementAndGet(pool);
+  }
+
+  int operations() {
+    return used.get(OPERATIONS);
+  }
+
+  int waiting() {
+    return used.get(WAITING);
+  }
+}
