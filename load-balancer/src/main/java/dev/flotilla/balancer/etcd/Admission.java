@@ -29,7 +29,6 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +82,8 @@ public final class Admission implements ServerInterceptor {
       String advice = "show a client certificate, as with --cert and --key";
       return refuse(call, Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException());
     }
-    Level needed = MethodLevels.of(call.getMethodDescriptor());
+    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+    Level needed = MethodLevels.of(method);
     if (!rules.isKnown() && needed != Level.ANYONE) {
       return refuse(call, EtcdErrors.noLeader());
     }
@@ -93,47 +93,43 @@ public final class Admission implements ServerInterceptor {
             ? gate.access().identify(rules, token)
             : Optional.ofNullable(CertificateCheck.principal(session));
     Caller caller = gate.connect(name(call), principal.orElse(null));
-    StatusRuntimeException refusal = null;
-    if (token != null && principal.isEmpty()) {
-      gate.audit().logInRefused(caller, "unknown token");
-      refusal = EtcdErrors.invalidToken();
-    } else if (!gate.permits(caller, needed) && principal.isEmpty()) {
-      refusal = EtcdErrors.noUser();
-    } else if (!gate.permits(caller, needed)) {
-      gate.audit().denied(caller, call.getMethodDescriptor().getFullMethodName(), List.of());
-      refusal = EtcdErrors.permissionDenied();
-    }
-    if (refusal != null) {
-      gate.disconnect(caller);
-      return refuse(call, refusal);
-    }
-    Permit permit =
-        gate.enter(
-            caller,
-            waits(call.getMethodDescriptor()) ? RequestKind.WAITING : RequestKind.OPERATION);
+    boolean unknownToken = token != null && principal.isEmpty();
+    StatusRuntimeException denial = denial(caller, unknownToken, method);
+    RequestKind kind = waits(method) ? RequestKind.WAITING : RequestKind.OPERATION;
+    Permit permit = denial == null ? gate.enter(caller, kind) : null;
     if (permit == null) {
       gate.disconnect(caller);
-      return refuse(call, REFUSED.asRuntimeException());
+      return refuse(call, denial == null ? REFUSED.asRuntimeException() : denial);
     }
-    Runnable end =
-        () -> {
-          permit.close();
-          gate.disconnect(caller);
-        };
     try {
       Context context = context(Context.current(), permit, headers.get(HAS_LEADER));
-      ServerCall.Listener<Q> service = Contexts.interceptCall(context, call, headers, next);
-      boolean oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
-      return new Admitted<>(
-          service,
-          call,
-          oneRequest ? permit : null,
-          () -> !oneRequest || gate.permits(caller, needed),
-          end);
+      return new Admitted<>(Contexts.interceptCall(context, call, headers, next), call, permit);
     } catch (RuntimeException e) {
-      end.run(); // no listener exists yet to release the permit
+      end(permit); // no listener exists yet to release the permit
       throw e;
     }
+  }
+
+  /** Why the caller may not call the method; null = it may. */
+  private @Nullable StatusRuntimeException denial(
+      Caller caller, boolean unknownToken, MethodDescriptor<?, ?> method) {
+    if (unknownToken) {
+      gate.audit().logInRefused(caller, "unknown token");
+      return EtcdErrors.invalidToken();
+    }
+    if (gate.permits(caller, MethodLevels.of(method))) {
+      return null;
+    }
+    if (caller.principal() == null) {
+      return EtcdErrors.noUser();
+    }
+    gate.audit().denied(caller, method.getFullMethodName(), List.of());
+    return EtcdErrors.permissionDenied();
+  }
+
+  private void end(Permit permit) {
+    permit.close();
+    gate.disconnect(permit.caller());
   }
 
   /** The context of an admitted call with this value of the header {@code hasleader}. */
@@ -165,34 +161,27 @@ public final class Admission implements ServerInterceptor {
         : "unknown";
   }
 
-  private static final class Admitted<Q> extends SimpleForwardingServerCallListener<Q> {
+  private final class Admitted<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
-    private final @Nullable Permit receiving;
-    private final BooleanSupplier stillPermitted;
-    private final Runnable end;
+    private final Permit permit;
+
+    /** A stream of requests is neither counted nor checked here: it has many small ones. */
+    private final boolean oneRequest;
+
     private boolean refused;
 
-    /**
-     * @param receiving counts the bytes of messages; null = the call has many small ones
-     */
-    Admitted(
-        ServerCall.Listener<Q> service,
-        ServerCall<Q, ?> call,
-        @Nullable Permit receiving,
-        BooleanSupplier stillPermitted,
-        Runnable end) {
+    Admitted(ServerCall.Listener<Q> service, ServerCall<Q, ?> call, Permit permit) {
       super(service);
       this.call = call;
-      this.receiving = receiving;
-      this.stillPermitted = stillPermitted;
-      this.end = end;
+      this.permit = permit;
+      this.oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
     }
 
     @Override
     public void onMessage(Q message) {
-      if (receiving != null
+      if (oneRequest
           && message instanceof MessageLite sized
-          && !receiving.receive(sized.getSerializedSize())) {
+          && !permit.receive(sized.getSerializedSize())) {
         refused = true;
         call.close(REFUSED, new Metadata());
       }
@@ -204,7 +193,8 @@ public final class Admission implements ServerInterceptor {
     @Override
     public void onHalfClose() {
       // Checks again: the call executes now, possibly long after its headers were admitted.
-      if (!refused && !stillPermitted.getAsBoolean()) {
+      Level needed = MethodLevels.of(call.getMethodDescriptor());
+      if (!refused && oneRequest && !permit.permissions().includes(needed)) {
         refused = true;
         call.close(EtcdErrors.invalidToken().getStatus(), new Metadata());
       }
@@ -218,7 +208,7 @@ public final class Admission implements ServerInterceptor {
       try {
         super.onCancel();
       } finally {
-        end.run();
+        end(permit);
       }
     }
 
@@ -227,7 +217,7 @@ public final class Admission implements ServerInterceptor {
       try {
         super.onComplete();
       } finally {
-        end.run();
+        end(permit);
       }
     }
   }

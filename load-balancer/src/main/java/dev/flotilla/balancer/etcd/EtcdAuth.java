@@ -10,73 +10,62 @@ import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
-import dev.flotilla.proto.access.v1.PasswordHash;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
-import dev.flotilla.proto.etcd.v3.AuthDisableRequest;
 import dev.flotilla.proto.etcd.v3.AuthDisableResponse;
-import dev.flotilla.proto.etcd.v3.AuthEnableRequest;
-import dev.flotilla.proto.etcd.v3.AuthEnableResponse;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
-import dev.flotilla.proto.etcd.v3.AuthRoleAddRequest;
-import dev.flotilla.proto.etcd.v3.AuthRoleAddResponse;
-import dev.flotilla.proto.etcd.v3.AuthRoleDeleteRequest;
-import dev.flotilla.proto.etcd.v3.AuthRoleDeleteResponse;
-import dev.flotilla.proto.etcd.v3.AuthRoleGetRequest;
 import dev.flotilla.proto.etcd.v3.AuthRoleGetResponse;
 import dev.flotilla.proto.etcd.v3.AuthRoleGrantPermissionRequest;
-import dev.flotilla.proto.etcd.v3.AuthRoleGrantPermissionResponse;
-import dev.flotilla.proto.etcd.v3.AuthRoleListRequest;
 import dev.flotilla.proto.etcd.v3.AuthRoleListResponse;
-import dev.flotilla.proto.etcd.v3.AuthRoleRevokePermissionRequest;
-import dev.flotilla.proto.etcd.v3.AuthRoleRevokePermissionResponse;
 import dev.flotilla.proto.etcd.v3.AuthUserAddRequest;
-import dev.flotilla.proto.etcd.v3.AuthUserAddResponse;
-import dev.flotilla.proto.etcd.v3.AuthUserChangePasswordRequest;
-import dev.flotilla.proto.etcd.v3.AuthUserChangePasswordResponse;
-import dev.flotilla.proto.etcd.v3.AuthUserDeleteRequest;
-import dev.flotilla.proto.etcd.v3.AuthUserDeleteResponse;
-import dev.flotilla.proto.etcd.v3.AuthUserGetRequest;
 import dev.flotilla.proto.etcd.v3.AuthUserGetResponse;
-import dev.flotilla.proto.etcd.v3.AuthUserGrantRoleRequest;
-import dev.flotilla.proto.etcd.v3.AuthUserGrantRoleResponse;
-import dev.flotilla.proto.etcd.v3.AuthUserListRequest;
 import dev.flotilla.proto.etcd.v3.AuthUserListResponse;
-import dev.flotilla.proto.etcd.v3.AuthUserRevokeRoleRequest;
-import dev.flotilla.proto.etcd.v3.AuthUserRevokeRoleResponse;
 import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
 import dev.flotilla.proto.etcd.v3.AuthenticateResponse;
 import dev.flotilla.proto.etcd.v3.Permission;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
+import java.io.InputStream;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API. */
-final class EtcdAuth extends AuthGrpc.AuthImplBase {
-  private final EtcdStore store;
-  private final AccessControl access;
+record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
 
-  EtcdAuth(EtcdStore store, AccessControl access) {
-    this.store = store;
-    this.access = access;
+  /**
+   * @param text for the audit log
+   * @param change complete at once, unless a password is being hashed
+   */
+  private record Change(String text, CompletableFuture<UnaryOperator<AccessTable>> change) {
+    Change(String text, UnaryOperator<AccessTable> change) {
+      this(text, CompletableFuture.completedFuture(change));
+    }
+  }
+
+  void addMethods() {
+    methods.unary(AuthGrpc.getAuthenticateMethod(), this::authenticate);
+    change(AuthGrpc.getAuthEnableMethod(), _ -> new Change("enable", AccessChanges.enable()));
+    methods.unary(AuthGrpc.getAuthDisableMethod(), (_, call) -> disable(call));
+    addUserMethods();
+    addRoleMethods();
   }
 
   /** On "authentication is not enabled", etcd's clients continue without credentials. */
-  @Override
-  public void authenticate(
-      AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
+  private CompletableFuture<AuthenticateResponse> authenticate(
+      AuthenticateRequest request, EtcdCall call) {
     if (access.rules().isOpen()) {
-      client.onError(EtcdErrors.error(Status.FAILED_PRECONDITION, "authentication is not enabled"));
-      return;
+      return CompletableFuture.failedFuture(
+          EtcdErrors.error(Status.FAILED_PRECONDITION, "authentication is not enabled"));
     }
-    Permit permit = EtcdCall.current().permit();
-    send(
+    return answer(
+        call,
         access
             .logIn(request.getName(), request.getPassword())
             .thenApply(token -> {
@@ -84,181 +73,115 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
                 return AuthenticateResponse.newBuilder().setToken(token.get()).build();
               }
               // Truncated, because the name is untrusted input.
-              String name = JsonBody.shortened(request.getName());
-              permit.audit().logInRefused(permit.caller(), "wrong password for " + name);
+              String reason = "wrong password for " + JsonBody.shortened(request.getName());
+              call.permit().audit().logInRefused(call.permit().caller(), reason);
               throw EtcdErrors.error(
                   Status.INVALID_ARGUMENT, "authentication failed, invalid user ID or password");
-            }),
-        client);
+            }));
   }
 
-  @Override
-  public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> client) {
-    change("enable", AccessChanges.enable(), AuthEnableResponse.getDefaultInstance(), client);
-  }
-
-  @Override
-  public void authDisable(AuthDisableRequest request, StreamObserver<AuthDisableResponse> client) {
-    if (access.rules().isOpen()) {
-      read(_ -> AuthDisableResponse.getDefaultInstance(), client);
-      return;
-    }
-    change("disable", AccessChanges.disable(), AuthDisableResponse.getDefaultInstance(), client);
+  private CompletableFuture<AuthDisableResponse> disable(EtcdCall call) {
+    AuthDisableResponse done = AuthDisableResponse.getDefaultInstance();
+    return access.rules().isOpen()
+        ? answer(call, CompletableFuture.completedFuture(done))
+        : apply(call, new Change("disable", AccessChanges.disable()), done);
   }
 
   // ---- users ----
 
-  @Override
-  public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> client) {
-    AuthUserListResponse.Builder users = AuthUserListResponse.newBuilder();
-    access.rules().table().getUsersList().stream()
-        .map(User::getName)
-        .sorted()
-        .forEach(users::addUsers);
-    read(_ -> users.build(), client);
-  }
-
-  @Override
-  public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> client) {
-    read(
-        table ->
-            AuthUserGetResponse.newBuilder()
-                .addAllRoles(
-                    AccessChanges.user(table, request.getName(), Reason.NO_SUCH_USER)
-                        .getRolesList())
-                .build(),
-        client);
-  }
-
-  @Override
-  public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
-    CompletableFuture<PasswordHash> password =
-        request.getPassword().isEmpty()
-                || request.getOptions().getNoPassword()
-                || request.getName().isEmpty()
-            ? CompletableFuture.completedFuture(PasswordHash.getDefaultInstance())
-            : access.hash(request.getPassword());
+  private void addUserMethods() {
+    read(AuthGrpc.getUserListMethod(), (_, table) -> users(table));
+    read(AuthGrpc.getUserGetMethod(), (request, table) -> user(table, request.getName()));
+    change(AuthGrpc.getUserAddMethod(), this::addUser);
     change(
-        "add-user " + request.getName(),
-        password.thenApply(hash -> {
-          User.Builder user = User.newBuilder().setName(request.getName());
-          return AccessChanges.addUser(
-              (hash.getIterations() == 0 ? user : user.setPassword(hash)).build());
-        }),
-        AuthUserAddResponse.getDefaultInstance(),
-        client);
+        AuthGrpc.getUserDeleteMethod(),
+        user ->
+            new Change("remove-user " + user.getName(), AccessChanges.removeUser(user.getName())));
+    change(
+        AuthGrpc.getUserChangePasswordMethod(),
+        user ->
+            new Change(
+                "set-password " + user.getName(),
+                access
+                    .hash(user.getPassword())
+                    .thenApply(hash -> AccessChanges.setPassword(user.getName(), hash))));
+    change(
+        AuthGrpc.getUserGrantRoleMethod(),
+        grant ->
+            new Change(
+                "grant-role " + grant.getUser() + " " + grant.getRole(),
+                AccessChanges.grantRole(grant.getUser(), grant.getRole())));
+    change(
+        AuthGrpc.getUserRevokeRoleMethod(),
+        revoke ->
+            new Change(
+                "revoke-role " + revoke.getName() + " " + revoke.getRole(),
+                AccessChanges.revokeRole(revoke.getName(), revoke.getRole())));
   }
 
-  @Override
-  public void userDelete(
-      AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> client) {
-    change(
-        "remove-user " + request.getName(),
-        AccessChanges.removeUser(request.getName()),
-        AuthUserDeleteResponse.getDefaultInstance(),
-        client);
+  private static AuthUserListResponse users(AccessTable table) {
+    List<String> names = table.getUsersList().stream().map(User::getName).sorted().toList();
+    return AuthUserListResponse.newBuilder().addAllUsers(names).build();
   }
 
-  @Override
-  public void userChangePassword(
-      AuthUserChangePasswordRequest request,
-      StreamObserver<AuthUserChangePasswordResponse> client) {
-    change(
-        "set-password " + request.getName(),
+  private static AuthUserGetResponse user(AccessTable table, String name) {
+    User user = AccessChanges.user(table, name, Reason.NO_SUCH_USER);
+    return AuthUserGetResponse.newBuilder().addAllRoles(user.getRolesList()).build();
+  }
+
+  private Change addUser(AuthUserAddRequest request) {
+    String name = request.getName();
+    User.Builder user = User.newBuilder().setName(name);
+    if (name.isEmpty() || request.getPassword().isEmpty() || request.getOptions().getNoPassword()) {
+      return new Change("add-user " + name, AccessChanges.addUser(user.build()));
+    }
+    return new Change(
+        "add-user " + name,
         access
             .hash(request.getPassword())
-            .thenApply(hash -> AccessChanges.setPassword(request.getName(), hash)),
-        AuthUserChangePasswordResponse.getDefaultInstance(),
-        client);
-  }
-
-  @Override
-  public void userGrantRole(
-      AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> client) {
-    change(
-        "grant-role " + request.getUser() + " " + request.getRole(),
-        AccessChanges.grantRole(request.getUser(), request.getRole()),
-        AuthUserGrantRoleResponse.getDefaultInstance(),
-        client);
-  }
-
-  @Override
-  public void userRevokeRole(
-      AuthUserRevokeRoleRequest request, StreamObserver<AuthUserRevokeRoleResponse> client) {
-    change(
-        "revoke-role " + request.getName() + " " + request.getRole(),
-        AccessChanges.revokeRole(request.getName(), request.getRole()),
-        AuthUserRevokeRoleResponse.getDefaultInstance(),
-        client);
+            .thenApply(hash -> AccessChanges.addUser(user.setPassword(hash).build())));
   }
 
   // ---- roles ----
 
-  @Override
-  public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> client) {
-    AuthRoleListResponse.Builder roles = AuthRoleListResponse.newBuilder();
-    access.rules().table().getRolesList().stream()
-        .map(Role::getName)
-        .sorted()
-        .forEach(roles::addRoles);
-    read(_ -> roles.build(), client);
-  }
-
-  @Override
-  public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> client) {
-    read(
-        table -> {
-          Role role = AccessChanges.role(table, request.getRole());
-          AuthRoleGetResponse.Builder response = AuthRoleGetResponse.newBuilder();
-          role.getGrantsList().forEach(grant -> response.addPerm(permission(grant)));
-          return response.build();
-        },
-        client);
-  }
-
-  @Override
-  public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> client) {
+  private void addRoleMethods() {
+    read(AuthGrpc.getRoleListMethod(), (_, table) -> roles(table));
+    read(AuthGrpc.getRoleGetMethod(), (request, table) -> role(table, request.getRole()));
     change(
-        "add-role " + request.getName(),
-        AccessChanges.addRole(request.getName()),
-        AuthRoleAddResponse.getDefaultInstance(),
-        client);
+        AuthGrpc.getRoleAddMethod(),
+        role -> new Change("add-role " + role.getName(), AccessChanges.addRole(role.getName())));
+    change(
+        AuthGrpc.getRoleDeleteMethod(),
+        role ->
+            new Change("remove-role " + role.getRole(), AccessChanges.removeRole(role.getRole())));
+    change(AuthGrpc.getRoleGrantPermissionMethod(), EtcdAuth::grantPermission);
+    change(
+        AuthGrpc.getRoleRevokePermissionMethod(),
+        revoke ->
+            new Change(
+                "revoke " + revoke.getRole(),
+                AccessChanges.revoke(revoke.getRole(), revoke.getKey(), revoke.getRangeEnd())));
   }
 
-  @Override
-  public void roleDelete(
-      AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> client) {
-    change(
-        "remove-role " + request.getRole(),
-        AccessChanges.removeRole(request.getRole()),
-        AuthRoleDeleteResponse.getDefaultInstance(),
-        client);
+  private static AuthRoleListResponse roles(AccessTable table) {
+    List<String> names = table.getRolesList().stream().map(Role::getName).sorted().toList();
+    return AuthRoleListResponse.newBuilder().addAllRoles(names).build();
   }
 
-  @Override
-  public void roleGrantPermission(
-      AuthRoleGrantPermissionRequest request,
-      StreamObserver<AuthRoleGrantPermissionResponse> client) {
-    change(
+  private static AuthRoleGetResponse role(AccessTable table, String name) {
+    AuthRoleGetResponse.Builder role = AuthRoleGetResponse.newBuilder();
+    AccessChanges.role(table, name).getGrantsList().forEach(keys -> role.addPerm(permission(keys)));
+    return role.build();
+  }
+
+  private static Change grantPermission(AuthRoleGrantPermissionRequest request) {
+    return new Change(
         "grant " + request.getName(),
         request.hasPerm()
             ? AccessChanges.grant(request.getName(), grant(request.getPerm()))
             : _ -> {
               throw new AccessChangeException(Reason.PERMISSION_NOT_GIVEN);
-            },
-        AuthRoleGrantPermissionResponse.getDefaultInstance(),
-        client);
-  }
-
-  @Override
-  public void roleRevokePermission(
-      AuthRoleRevokePermissionRequest request,
-      StreamObserver<AuthRoleRevokePermissionResponse> client) {
-    change(
-        "revoke " + request.getRole(),
-        AccessChanges.revoke(request.getRole(), request.getKey(), request.getRangeEnd()),
-        AuthRoleRevokePermissionResponse.getDefaultInstance(),
-        client);
+            });
   }
 
   private static KeyGrant grant(Permission permission) {
@@ -284,49 +207,52 @@ final class EtcdAuth extends AuthGrpc.AuthImplBase {
 
   // ---- answers ----
 
-  /** Answers from the rules that this balancer knows. */
-  private <A extends Message> void read(
-      Function<AccessTable, A> response, StreamObserver<A> client) {
-    send(CompletableFuture.completedFuture(access.rules().table()).thenApply(response), client);
+  /** Adds a method that answers from the rules that this balancer knows. */
+  private <Q, A extends Message> void read(
+      MethodDescriptor<Q, A> method, BiFunction<Q, AccessTable, A> response) {
+    methods.unary(
+        method,
+        (request, call) -> {
+          CompletableFuture<AccessTable> known =
+              CompletableFuture.completedFuture(access.rules().table());
+          return answer(call, known.thenApply(table -> response.apply(request, table)));
+        });
   }
 
-  private <A extends Message> void change(
-      String text, UnaryOperator<AccessTable> change, A response, StreamObserver<A> client) {
-    change(text, CompletableFuture.completedFuture(change), response, client);
+  /** Adds a method that changes the rules, and answers with nothing but a header. */
+  private <Q, A extends Message> void change(
+      MethodDescriptor<Q, A> method, Function<Q, Change> change) {
+    A empty = method.parseResponse(InputStream.nullInputStream());
+    methods.unary(method, (request, call) -> apply(call, change.apply(request), empty));
   }
 
-  private <A extends Message> void change(
-      String text,
-      CompletableFuture<UnaryOperator<AccessTable>> change,
-      A response,
-      StreamObserver<A> client) {
-    Permit permit = EtcdCall.current().permit();
+  private <A extends Message> CompletableFuture<A> apply(EtcdCall call, Change change, A response) {
+    Permit permit = call.permit();
     if (permit.audit().refuses()) {
-      client.onError(EtcdErrors.error(Status.UNAVAILABLE, "the audit log cannot be written"));
-      return;
+      return CompletableFuture.failedFuture(
+          EtcdErrors.error(Status.UNAVAILABLE, "the audit log cannot be written"));
     }
-    send(
+    return answer(
+        call,
         change
+            .change
             .thenCompose(access::change)
             .whenComplete((_, error) -> {
               String result = error == null ? "done" : String.valueOf(error(error).getMessage());
-              permit.audit().admin(permit.caller(), "access " + text, result);
+              permit.audit().admin(permit.caller(), "access " + change.text, result);
             })
-            .thenApply(_ -> response),
-        client);
+            .thenApply(_ -> response));
   }
 
-  /** Adds the header, which every response of this service has. */
-  private <A extends Message> void send(CompletableFuture<A> response, StreamObserver<A> client) {
-    EtcdCall call = EtcdCall.current();
-    UnaryResponse.send(
-        response
-            .exceptionallyCompose(error -> CompletableFuture.failedFuture(error(error)))
-            .thenCompose(result ->
-                store
-                    .state(call.options())
-                    .thenApply(state -> withHeader(result, store.header(state)))),
-        client);
+  /** Translates errors, and adds the header, which every response of this service has. */
+  private <A extends Message> CompletableFuture<A> answer(
+      EtcdCall call, CompletableFuture<A> response) {
+    return response
+        .exceptionallyCompose(error -> CompletableFuture.failedFuture(error(error)))
+        .thenCompose(result ->
+            store
+                .state(call.options())
+                .thenApply(state -> withHeader(result, store.header(state))));
   }
 
   @SuppressWarnings("unchecked") // toBuilder() preserves the message type

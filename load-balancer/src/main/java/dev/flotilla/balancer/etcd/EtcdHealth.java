@@ -5,30 +5,28 @@ import dev.flotilla.proto.health.v1.HealthCheckResponse;
 import dev.flotilla.proto.health.v1.HealthCheckResponse.ServingStatus;
 import dev.flotilla.proto.health.v1.HealthGrpc;
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 
 /** The gRPC health service. Always reports the server as SERVING. */
-final class EtcdHealth extends HealthGrpc.HealthImplBase {
-  @Override
-  public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> client) {
-    if (request.getService().isEmpty()) {
-      UnaryResponse.send(status(ServingStatus.SERVING), client);
-    } else {
-      client.onError(Status.NOT_FOUND.withDescription("unknown service").asRuntimeException());
+final class EtcdHealth {
+  private EtcdHealth() {}
+
+  static void addTo(MethodTable methods) {
+    methods.local(HealthGrpc.getCheckMethod(), EtcdHealth::check);
+    // The stream stays open, because the answer could change.
+    methods.open(HealthGrpc.getWatchMethod(), (request, client) -> client.onNext(status(request)));
+  }
+
+  private static HealthCheckResponse check(HealthCheckRequest request) {
+    if (!request.getService().isEmpty()) {
+      throw Status.NOT_FOUND.withDescription("unknown service").asRuntimeException();
     }
+    return status(request);
   }
 
-  /** The stream stays open, because the answer could change. */
-  @Override
-  public void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> client) {
-    client.onNext(
-        status(
-            request.getService().isEmpty()
-                ? ServingStatus.SERVING
-                : ServingStatus.SERVICE_UNKNOWN));
-  }
-
-  private static HealthCheckResponse status(ServingStatus status) {
-    return HealthCheckResponse.newBuilder().setStatus(status).build();
+  private static HealthCheckResponse status(HealthCheckRequest request) {
+    boolean known = request.getService().isEmpty();
+    return HealthCheckResponse.newBuilder()
+        .setStatus(known ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN)
+        .build();
   }
 }

@@ -13,73 +13,56 @@ import dev.flotilla.proto.mvcc.v1.DeleteRangeResponse;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.PutResponse;
 import dev.flotilla.proto.mvcc.v1.Query;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
-import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** etcd's KV service: reads, writes, transactions and compaction. */
-final class EtcdKv extends KVGrpc.KVImplBase {
-  private final EtcdStore store;
-  private final EventFeed feed;
+record EtcdKv(EtcdStore store, EventFeed feed) {
 
-  EtcdKv(EtcdStore store, EventFeed feed) {
-    this.store = store;
-    this.feed = feed;
+  void addTo(MethodTable methods) {
+    methods.unary(KVGrpc.getRangeMethod(), (range, call) -> RangeCall.read(store, call, range));
+    methods.unary(KVGrpc.getPutMethod(), this::put);
+    methods.unary(KVGrpc.getDeleteRangeMethod(), this::deleteRange);
+    methods.unary(KVGrpc.getTxnMethod(), this::txn);
+    methods.unary(KVGrpc.getCompactMethod(), this::compact);
   }
 
-  @Override
-  public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-    UnaryResponse.send(RangeCall.read(store, EtcdCall.current(), request), observer);
+  private CompletableFuture<PutResponse> put(PutRequest request, EtcdCall call) {
+    return write(RequestOp.newBuilder().setRequestPut(request), call)
+        .thenApply(txn ->
+            txn.getResponses(0).getResponsePut().toBuilder().setHeader(txn.getHeader()).build());
   }
 
-  @Override
-  public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-    UnaryResponse.send(
-        write(RequestOp.newBuilder().setRequestPut(request))
-            .thenApply(txn ->
-                txn.getResponses(0).getResponsePut().toBuilder()
-                    .setHeader(txn.getHeader())
-                    .build()),
-        observer);
+  private CompletableFuture<DeleteRangeResponse> deleteRange(
+      DeleteRangeRequest request, EtcdCall call) {
+    return write(RequestOp.newBuilder().setRequestDeleteRange(request), call)
+        .thenApply(txn ->
+            txn.getResponses(0).getResponseDeleteRange().toBuilder()
+                .setHeader(txn.getHeader())
+                .build());
   }
 
-  @Override
-  public void deleteRange(
-      DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
-    UnaryResponse.send(
-        write(RequestOp.newBuilder().setRequestDeleteRange(request))
-            .thenApply(txn ->
-                txn.getResponses(0).getResponseDeleteRange().toBuilder()
-                    .setHeader(txn.getHeader())
-                    .build()),
-        observer);
+  private CompletableFuture<TxnResponse> txn(TxnRequest txn, EtcdCall call) {
+    boolean writes = anyOperation(txn, one -> one.hasRequestPut() || one.hasRequestDeleteRange());
+    return writes ? write(txn, call) : read(txn, call);
   }
 
-  private CompletableFuture<TxnResponse> write(RequestOp.Builder operation) {
-    return write(TxnRequest.newBuilder().addSuccess(operation).build());
+  private CompletableFuture<TxnResponse> write(RequestOp.Builder operation, EtcdCall call) {
+    return write(TxnRequest.newBuilder().addSuccess(operation).build(), call);
   }
 
-  @Override
-  public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-    boolean writes =
-        anyOperation(request, one -> one.hasRequestPut() || one.hasRequestDeleteRange());
-    UnaryResponse.send(writes ? write(request) : read(request), observer);
-  }
-
-  private CompletableFuture<TxnResponse> write(TxnRequest txn) {
+  private CompletableFuture<TxnResponse> write(TxnRequest txn, EtcdCall call) {
     return store
-        .execute(txn, EtcdCall.current())
+        .execute(txn, call)
         .thenApply(
             answer -> answer.result().getTxn().toBuilder().setHeader(store.header(answer)).build());
   }
 
-  private CompletableFuture<TxnResponse> read(TxnRequest txn) {
+  private CompletableFuture<TxnResponse> read(TxnRequest txn, EtcdCall call) {
     // A compare-only transaction must be linearizable: clients use it to check lock ownership.
     boolean serializable =
         anyOperation(txn, RequestOp::hasRequestRange)
@@ -93,7 +76,7 @@ final class EtcdKv extends KVGrpc.KVImplBase {
                 serializable ? Consistency.STALE : Consistency.LINEARIZABLE,
                 0,
                 anyOperation(txn, one -> !one.getRequestRange().getRangeEnd().isEmpty())),
-            EtcdCall.current())
+            call)
         .thenApply(
             answer -> answer.result().getTxn().toBuilder().setHeader(store.header(answer)).build());
   }
@@ -110,18 +93,11 @@ final class EtcdKv extends KVGrpc.KVImplBase {
     return false;
   }
 
-  @Override
-  public void compact(CompactionRequest request, StreamObserver<CompactionResponse> observer) {
-    Command command =
-        Command.newBuilder()
-            .setCompact(Compact.newBuilder().setRevision(request.getRevision()))
-            .build();
-    EtcdCall call = EtcdCall.current();
-    UnaryResponse.send(
-        feed.reach(request.getRevision())
-            .thenCompose(_ -> store.execute(command, call))
-            .thenApply(
-                answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build()),
-        observer);
+  private CompletableFuture<CompactionResponse> compact(CompactionRequest request, EtcdCall call) {
+    Compact.Builder compact = Compact.newBuilder().setRevision(request.getRevision());
+    return feed.reach(request.getRevision())
+        .thenCompose(_ -> store.execute(Command.newBuilder().setCompact(compact).build(), call))
+        .thenApply(
+            answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build());
   }
 }

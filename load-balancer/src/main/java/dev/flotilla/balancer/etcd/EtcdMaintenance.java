@@ -4,35 +4,40 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.AlarmRequest;
 import dev.flotilla.proto.etcd.v3.AlarmResponse;
-import dev.flotilla.proto.etcd.v3.DefragmentRequest;
 import dev.flotilla.proto.etcd.v3.DefragmentResponse;
-import dev.flotilla.proto.etcd.v3.HashKVRequest;
 import dev.flotilla.proto.etcd.v3.HashKVResponse;
-import dev.flotilla.proto.etcd.v3.HashRequest;
 import dev.flotilla.proto.etcd.v3.HashResponse;
 import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
-import dev.flotilla.proto.etcd.v3.MoveLeaderRequest;
-import dev.flotilla.proto.etcd.v3.MoveLeaderResponse;
-import dev.flotilla.proto.etcd.v3.SnapshotRequest;
-import dev.flotilla.proto.etcd.v3.SnapshotResponse;
-import dev.flotilla.proto.etcd.v3.StatusRequest;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.mvcc.v1.Status;
-import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** etcd's Maintenance service: status, hashes and alarms. */
-final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
-  private final EtcdStore store;
+record EtcdMaintenance(EtcdStore store) {
 
-  EtcdMaintenance(EtcdStore store) {
-    this.store = store;
-  }
-
-  @Override
-  public void status(StatusRequest request, StreamObserver<StatusResponse> client) {
-    UnaryResponse.send(readStatus(EtcdCall.current()::options), client);
+  void addTo(MethodTable methods) {
+    methods.unary(MaintenanceGrpc.getStatusMethod(), (_, call) -> readStatus(call::options));
+    methods.unary(
+        MaintenanceGrpc.getHashMethod(),
+        (_, call) -> store.state(call.options()).thenApply(this::hashAll));
+    methods.unary(
+        MaintenanceGrpc.getHashKVMethod(),
+        (request, call) ->
+            store.state(call.options()).thenApply(state -> hashAt(request.getRevision(), state)));
+    methods.local(MaintenanceGrpc.getAlarmMethod(), EtcdMaintenance::alarm);
+    methods.local(
+        MaintenanceGrpc.getDefragmentMethod(), _ -> DefragmentResponse.getDefaultInstance());
+    // etcd sends its own database file, which only an etcd can restore.
+    methods.refuse(
+        MaintenanceGrpc.getSnapshotMethod(),
+        _ -> EtcdErrors.unsupported("this store has no etcd database file"));
+    methods.refuse(
+        MaintenanceGrpc.getMoveLeaderMethod(),
+        request ->
+            request.getTargetID() == store.identity().memberId()
+                ? EtcdErrors.unsupported("leadership is moved with the flotilla command")
+                : EtcdErrors.memberNotFound());
   }
 
   /** Without a leader, returns the status of any replica and lists the error in the response. */
@@ -63,75 +68,37 @@ final class EtcdMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
   }
 
   /** There are no alarms. A full disk is reported as an error on each write. */
-  @Override
-  public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
+  private static AlarmResponse alarm(AlarmRequest request) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
-      client.onError(EtcdErrors.unsupported("this store has no alarms"));
-    } else {
-      UnaryResponse.send(AlarmResponse.getDefaultInstance(), client);
+      throw EtcdErrors.unsupported("this store has no alarms");
     }
+    return AlarmResponse.getDefaultInstance();
   }
 
-  @Override
-  public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> client) {
-    UnaryResponse.send(DefragmentResponse.getDefaultInstance(), client);
+  private HashResponse hashAll(MvccAnswer.Read state) {
+    return HashResponse.newBuilder().setHeader(store.header(state)).setHash(hash(state)).build();
   }
 
-  @Override
-  public void hash(HashRequest request, StreamObserver<HashResponse> client) {
-    UnaryResponse.send(
-        store
-            .state(EtcdCall.current().options())
-            .thenApply(state ->
-                HashResponse.newBuilder()
-                    .setHeader(store.header(state))
-                    .setHash(hash(state))
-                    .build()),
-        client);
-  }
-
-  @Override
-  public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> client) {
-    UnaryResponse.send(
-        store
-            .state(EtcdCall.current().options())
-            .thenApply(state -> {
-              long newest = state.result().getRevision();
-              long wanted = request.getRevision();
-              if (wanted > newest) {
-                throw EtcdErrors.of(Status.STATUS_FUTURE_REVISION, "");
-              }
-              if (wanted > 0 && wanted < newest) {
-                throw wanted < state.result().getCompactRevision()
-                    ? EtcdErrors.compacted()
-                    : EtcdErrors.unsupported("only the newest revision has a hash");
-              }
-              return HashKVResponse.newBuilder()
-                  .setHeader(store.header(state))
-                  .setHash(hash(state))
-                  .setCompactRevision(state.result().getCompactRevision())
-                  .build();
-            }),
-        client);
+  private HashKVResponse hashAt(long wanted, MvccAnswer.Read state) {
+    long newest = state.result().getRevision();
+    if (wanted > newest) {
+      throw EtcdErrors.of(Status.STATUS_FUTURE_REVISION, "");
+    }
+    if (wanted > 0 && wanted < newest) {
+      throw wanted < state.result().getCompactRevision()
+          ? EtcdErrors.compacted()
+          : EtcdErrors.unsupported("only the newest revision has a hash");
+    }
+    return HashKVResponse.newBuilder()
+        .setHeader(store.header(state))
+        .setHash(hash(state))
+        .setCompactRevision(state.result().getCompactRevision())
+        .build();
   }
 
   /** Never 0, which would be left out of JSON. */
   private static int hash(MvccAnswer.Read state) {
     int hash = Long.hashCode(state.result().getState().getHash());
     return hash == 0 ? 1 : hash;
-  }
-
-  /** etcd sends its own database file, which only an etcd can restore. */
-  @Override
-  public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> client) {
-    client.onError(EtcdErrors.unsupported("this store has no etcd database file"));
-  }
-
-  @Override
-  public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> client) {
-    client.onError(
-        request.getTargetID() == store.identity().memberId()
-            ? EtcdErrors.unsupported("leadership is moved with the flotilla command")
-            : EtcdErrors.memberNotFound());
   }
 }

@@ -11,20 +11,16 @@ import dev.flotilla.net.Network;
 import dev.flotilla.net.ReplyBudget;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
-import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.etcd.v3.WatchResponse;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import io.grpc.Attributes;
-import io.grpc.BindableService;
-import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** etcd's gRPC services over one group with an ordered keyspace. */
 public final class EtcdServices implements AutoCloseable {
@@ -63,30 +59,22 @@ public final class EtcdServices implements AutoCloseable {
     this.calls = new OpenCalls(store, new TaskLoop(loop, environment));
     this.queues = new LockQueues(calls);
     this.maintenance = new EtcdMaintenance(store);
-    definitions =
-        Stream.<BindableService>of(
-                new EtcdKv(store, calls.feed),
-                watches(calls, network),
-                new EtcdLease(calls),
-                new EtcdLock(queues),
-                new EtcdElection(queues),
-                new EtcdCluster(store.identity()),
-                maintenance,
-                new EtcdAuth(store, access),
-                new EtcdHealth())
-            .map(each -> ServerInterceptors.intercept(each, new CallAttributes()))
-            .toList();
+    MethodTable methods = new MethodTable();
+    new EtcdKv(store, calls.feed).addTo(methods);
+    methods.stream(WatchGrpc.getWatchMethod(), client -> watch(client, network));
+    new EtcdLease(calls).addTo(methods);
+    new EtcdLocks(queues).addTo(methods);
+    new EtcdCluster(store.identity()).addTo(methods);
+    maintenance.addTo(methods);
+    new EtcdAuth(store, access, methods).addMethods();
+    EtcdHealth.addTo(methods);
+    this.definitions = methods.definitions();
   }
 
-  private static BindableService watches(OpenCalls calls, Network network) {
-    return new WatchGrpc.WatchImplBase() {
-      @Override
-      public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> client) {
-        Attributes connection = CallAttributes.current();
-        ReplyBudget.Account unread = network.replies().open(() -> network.disconnect(connection));
-        return new WatchStream(calls, EtcdCall.current(), client, unread);
-      }
-    };
+  private WatchStream watch(StreamObserver<WatchResponse> client, Network network) {
+    Attributes connection = CallAttributes.current();
+    ReplyBudget.Account unread = network.replies().open(() -> network.disconnect(connection));
+    return new WatchStream(calls, EtcdCall.current(), client, unread);
   }
 
   /** Whether a linearizable read of a key succeeds. */

@@ -2,11 +2,10 @@ package dev.flotilla.balancer.etcd.server;
 
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.http.ChunkedBody;
-import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebResponse;
 import io.grpc.Status;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
 /** Converts a gRPC call's messages to an HTTP response. Calls must not be concurrent. */
@@ -85,10 +84,7 @@ abstract sealed class JsonAnswers {
         return;
       }
       if (!status.isOk()) {
-        ByteArrayOutputStream line = new ByteArrayOutputStream();
-        line.writeBytes(JsonBody.bytes(JsonErrors.inStream(status)));
-        line.write('\n');
-        body.write(line.toByteArray());
+        body.write((JsonErrors.inStream(status) + "\n").getBytes(StandardCharsets.UTF_8));
       }
       body.end();
     }

@@ -11,10 +11,10 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -42,7 +42,8 @@ final class JsonGateway {
           (ServerMethodDefinition<Message, Message>)
               methods.get(path.getValue().getFullMethodName());
       if (method != null) {
-        Handler.Async handler = request -> answer(method, request);
+        Message empty = method.getMethodDescriptor().parseRequest(InputStream.nullInputStream());
+        Handler.Async handler = request -> answer(method, empty, request);
         routes.add(
             new Route(
                 "POST",
@@ -58,19 +59,16 @@ final class JsonGateway {
   }
 
   private static CompletableFuture<WebResponse> answer(
-      ServerMethodDefinition<Message, Message> definition, WebRequest request) {
-    MethodDescriptor<Message, Message> method = definition.getMethodDescriptor();
-    boolean manyRequests = !method.getType().clientSendsOneMessage();
+      ServerMethodDefinition<Message, Message> definition, Message empty, WebRequest request) {
+    boolean manyRequests = !definition.getMethodDescriptor().getType().clientSendsOneMessage();
     List<Message> messages;
     try {
-      messages =
-          JsonMessages.read(
-              request.body(), prototype(method), manyRequests ? Integer.MAX_VALUE : 1);
+      messages = JsonMessages.read(request.body(), empty, manyRequests ? Integer.MAX_VALUE : 1);
     } catch (JsonMessages.MalformedException e) {
       return refuse(manyRequests ? Status.UNKNOWN : Status.INVALID_ARGUMENT, e.getMessage());
     }
     if (messages.isEmpty() && !manyRequests) {
-      messages = List.of(prototype(method));
+      messages = List.of(empty);
     }
     for (Message message : messages) {
       if (message.getSerializedSize() > EtcdServer.MAX_MESSAGE_BYTES) {
@@ -110,13 +108,5 @@ final class JsonGateway {
     }
     call.start(definition.getServerCallHandler());
     return answers.response;
-  }
-
-  private static Message prototype(MethodDescriptor<Message, Message> method) {
-    if (method.getRequestMarshaller() instanceof PrototypeMarshaller<Message> marshaller
-        && marshaller.getMessagePrototype() != null) {
-      return marshaller.getMessagePrototype();
-    }
-    throw new IllegalStateException(method.getFullMethodName() + " does not speak protobuf");
   }
 }

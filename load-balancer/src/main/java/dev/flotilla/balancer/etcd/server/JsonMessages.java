@@ -89,7 +89,8 @@ final class JsonMessages {
 
   private static void readObject(JsonParser in, Message.Builder to) {
     if (in.currentToken() != JsonToken.START_OBJECT) {
-      throw new MalformedException("an object was expected for " + name(to));
+      throw new MalformedException(
+          "an object was expected for " + to.getDescriptorForType().getName());
     }
     while (in.nextToken() != JsonToken.END_OBJECT) {
       FieldDescriptor field = field(to.getDescriptorForType(), in.currentName());
@@ -190,10 +191,6 @@ final class JsonMessages {
 
   private static MalformedException malformed(FieldDescriptor field, String what) {
     return new MalformedException(what + " in " + field.getName());
-  }
-
-  private static String name(Message.Builder message) {
-    return message.getDescriptorForType().getName();
   }
 
   // ---- writing ----

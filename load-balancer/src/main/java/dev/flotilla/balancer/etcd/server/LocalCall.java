@@ -11,7 +11,6 @@ import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import java.util.Iterator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +27,7 @@ final class LocalCall extends ServerCall<Message, Message> {
   private final SynchronizationContext events = new SynchronizationContext(this::failed);
 
   // Accessed only by tasks on the synchronization context.
-  private @Nullable Listener<Message> service;
+  private Listener<Message> service = new Listener<>() {};
   private int wanted;
   private boolean halfClosed;
 
@@ -61,11 +60,10 @@ final class LocalCall extends ServerCall<Message, Message> {
   /** Called when the caller disconnects. */
   void cancel() {
     events.execute(() -> {
-      Listener<Message> listener = service;
-      if (isOpen() && listener != null) {
+      if (isOpen()) {
         cancelled = true;
         context.cancel(null);
-        listener.onCancel();
+        service.onCancel();
       }
     });
   }
@@ -76,9 +74,8 @@ final class LocalCall extends ServerCall<Message, Message> {
 
   private void ready() {
     events.execute(() -> {
-      Listener<Message> listener = service;
-      if (isOpen() && listener != null) {
-        listener.onReady();
+      if (isOpen()) {
+        service.onReady();
       }
     });
   }
@@ -92,14 +89,13 @@ final class LocalCall extends ServerCall<Message, Message> {
   }
 
   private void deliver() {
-    Listener<Message> listener = service;
-    while (listener != null && isOpen() && wanted > 0 && requests.hasNext()) {
+    while (isOpen() && wanted > 0 && requests.hasNext()) {
       wanted--;
-      listener.onMessage(requests.next());
+      service.onMessage(requests.next());
     }
-    if (listener != null && isOpen() && !halfClosed && !requests.hasNext()) {
+    if (isOpen() && !halfClosed && !requests.hasNext()) {
       halfClosed = true;
-      listener.onHalfClose();
+      service.onHalfClose();
     }
   }
 
@@ -120,16 +116,13 @@ final class LocalCall extends ServerCall<Message, Message> {
 
   @Override
   public void close(Status status, Metadata trailers) {
-    if (ended || cancelled) {
+    if (!isOpen()) {
       return;
     }
     ended = true;
     answers.end(status);
     events.execute(() -> {
-      Listener<Message> listener = service;
-      if (listener != null) {
-        listener.onComplete();
-      }
+      service.onComplete();
       context.cancel(null);
     });
   }

@@ -1,0 +1,143 @@
+package dev.flotilla.balancer.etcd;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.etcd.MethodTable.UnaryHandler;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.proto.etcd.v3.CampaignRequest;
+import dev.flotilla.proto.etcd.v3.CampaignResponse;
+import dev.flotilla.proto.etcd.v3.ElectionGrpc;
+import dev.flotilla.proto.etcd.v3.LeaderKey;
+import dev.flotilla.proto.etcd.v3.LeaderRequest;
+import dev.flotilla.proto.etcd.v3.LeaderResponse;
+import dev.flotilla.proto.etcd.v3.LockGrpc;
+import dev.flotilla.proto.etcd.v3.LockRequest;
+import dev.flotilla.proto.etcd.v3.LockResponse;
+import dev.flotilla.proto.etcd.v3.ProclaimRequest;
+import dev.flotilla.proto.etcd.v3.ProclaimResponse;
+import dev.flotilla.proto.etcd.v3.ResignRequest;
+import dev.flotilla.proto.etcd.v3.ResignResponse;
+import dev.flotilla.proto.etcd.v3.UnlockRequest;
+import dev.flotilla.proto.etcd.v3.UnlockResponse;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+
+/** etcd's Lock and Election services. An election is a lock whose key holds the leader's value. */
+final class EtcdLocks {
+  private static final String NOT_LEADER = "election: not leader";
+
+  private final LockQueues queues;
+  private final EtcdStore store;
+
+  EtcdLocks(LockQueues queues) {
+    this.queues = queues;
+    this.store = queues.store;
+  }
+
+  void addTo(MethodTable methods) {
+    methods.open(LockGrpc.getLockMethod(), this::lock);
+    methods.unary(LockGrpc.getUnlockMethod(), withLockErrors(this::unlock));
+    methods.open(ElectionGrpc.getCampaignMethod(), this::campaign);
+    methods.unary(ElectionGrpc.getProclaimMethod(), withLockErrors(this::proclaim));
+    methods.unary(ElectionGrpc.getResignMethod(), withLockErrors(this::resign));
+    methods.unary(ElectionGrpc.getLeaderMethod(), withLockErrors(this::leader));
+    methods.open(
+        ElectionGrpc.getObserveMethod(),
+        (request, client) -> new LeaderObserver(queues.calls, request.getName(), client));
+  }
+
+  private static <Q, A> UnaryHandler<Q, A> withLockErrors(UnaryHandler<Q, A> handler) {
+    return (request, call) ->
+        handler
+            .answer(request, call)
+            .exceptionallyCompose(
+                error -> CompletableFuture.failedFuture(EtcdErrors.ofLock(error, call)));
+  }
+
+  private void lock(LockRequest request, StreamObserver<LockResponse> client) {
+    new LockWaiter<>(
+        queues,
+        EtcdCall.current(),
+        client,
+        request.getName(),
+        ByteString.EMPTY,
+        request.getLease(),
+        "mutex: session is expired",
+        acquired ->
+            LockResponse.newBuilder().setHeader(acquired.header()).setKey(acquired.key()).build());
+  }
+
+  /** Succeeds even if the key no longer exists. */
+  private CompletableFuture<UnlockResponse> unlock(UnlockRequest request, EtcdCall call) {
+    RequestOp delete = QueueRequests.delete(request.getKey());
+    return store
+        .execute(TxnRequest.newBuilder().addSuccess(delete).build(), call)
+        .thenApply(answer -> UnlockResponse.newBuilder().setHeader(store.header(answer)).build());
+  }
+
+  private void campaign(CampaignRequest request, StreamObserver<CampaignResponse> client) {
+    new LockWaiter<>(
+        queues,
+        EtcdCall.current(),
+        client,
+        request.getName(),
+        request.getValue(),
+        request.getLease(),
+        NOT_LEADER,
+        acquired ->
+            CampaignResponse.newBuilder()
+                .setHeader(acquired.header())
+                .setLeader(
+                    LeaderKey.newBuilder()
+                        .setName(request.getName())
+                        .setKey(acquired.key())
+                        .setRev(acquired.createRevision())
+                        .setLease(acquired.lease()))
+                .build());
+  }
+
+  private CompletableFuture<ProclaimResponse> proclaim(ProclaimRequest request, EtcdCall call) {
+    LeaderKey leader = request.getLeader();
+    RequestOp put = QueueRequests.put(leader.getKey(), request.getValue(), leader.getLease());
+    return ifLeader(request.hasLeader(), leader, put, call)
+        .thenApply(answer -> {
+          if (!answer.result().getTxn().getSucceeded()) {
+            throw EtcdErrors.unknown(NOT_LEADER);
+          }
+          return ProclaimResponse.newBuilder().setHeader(store.header(answer)).build();
+        });
+  }
+
+  /** Does nothing if the caller is no longer the leader. */
+  private CompletableFuture<ResignResponse> resign(ResignRequest request, EtcdCall call) {
+    LeaderKey leader = request.getLeader();
+    return ifLeader(request.hasLeader(), leader, QueueRequests.delete(leader.getKey()), call)
+        .thenApply(answer -> ResignResponse.newBuilder().setHeader(store.header(answer)).build());
+  }
+
+  private CompletableFuture<MvccAnswer.Executed> ifLeader(
+      boolean given, LeaderKey leader, RequestOp operation, EtcdCall call) {
+    if (!given) {
+      return CompletableFuture.failedFuture(
+          EtcdErrors.unknown("\"leader\" field must be provided"));
+    }
+    // Revision 0 would match a missing key; -1 never matches.
+    long term = leader.getRev() == 0 ? -1 : leader.getRev();
+    return store.execute(
+        QueueRequests.ifCreatedAt(leader.getKey(), term).addSuccess(operation).build(), call);
+  }
+
+  private CompletableFuture<LeaderResponse> leader(LeaderRequest request, EtcdCall call) {
+    return RangeCall.read(store, call, QueueRequests.oldest(request.getName()).build())
+        .thenApply(range -> {
+          if (range.getKvsCount() == 0) {
+            throw EtcdErrors.unknown("election: no leader");
+          }
+          return LeaderResponse.newBuilder()
+              .setHeader(range.getHeader())
+              .setKv(range.getKvs(0))
+              .build();
+        });
+  }
+}

@@ -1,0 +1,83 @@
+package dev.flotilla.balancer.etcd;
+
+import dev.flotilla.net.CallAttributes;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/**
+ * The handlers of gRPC methods. A handler of a method with one answer returns that answer or fails
+ * with etcd's error; the table sends either to the client.
+ */
+final class MethodTable {
+  /** Answers a call, or fails with a {@link StatusRuntimeException}. */
+  @FunctionalInterface
+  interface UnaryHandler<Q, A> {
+    CompletableFuture<A> answer(Q request, EtcdCall call);
+  }
+
+  /** By service name. */
+  private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
+
+  <Q, A> void unary(MethodDescriptor<Q, A> method, UnaryHandler<Q, A> handler) {
+    ServerCalls.UnaryMethod<Q, A> send =
+        (request, client) ->
+            handler
+                .answer(request, EtcdCall.current())
+                .whenComplete((answer, error) -> {
+                  if (error == null) {
+                    client.onNext(answer);
+                    client.onCompleted();
+                  } else {
+                    client.onError(EtcdErrors.statusOf(error).asRuntimeException());
+                  }
+                });
+    add(method, ServerCalls.asyncUnaryCall(send));
+  }
+
+  /** A method that is answered without asking the store. */
+  <Q, A> void local(MethodDescriptor<Q, A> method, Function<Q, A> handler) {
+    unary(method, (request, _) -> CompletableFuture.completedFuture(request).thenApply(handler));
+  }
+
+  /** A method that always fails. */
+  <Q, A> void refuse(MethodDescriptor<Q, A> method, Function<Q, StatusRuntimeException> reason) {
+    open(method, (request, client) -> client.onError(reason.apply(request)));
+  }
+
+  /** A method with one request, whose handler answers and ends the call itself. */
+  <Q, A> void open(MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
+    add(
+        method,
+        method.getType().serverSendsOneMessage()
+            ? ServerCalls.<Q, A>asyncUnaryCall(handler::accept)
+            : ServerCalls.<Q, A>asyncServerStreamingCall(handler::accept));
+  }
+
+  /** A method with a stream in both directions. */
+  <Q, A> void stream(MethodDescriptor<Q, A> method, ServerCalls.BidiStreamingMethod<Q, A> handler) {
+    add(method, ServerCalls.asyncBidiStreamingCall(handler));
+  }
+
+  private <Q, A> void add(MethodDescriptor<Q, A> method, ServerCallHandler<Q, A> handler) {
+    services
+        .computeIfAbsent(String.valueOf(method.getServiceName()), ServerServiceDefinition::builder)
+        .addMethod(method, handler);
+  }
+
+  List<ServerServiceDefinition> definitions() {
+    return services.values().stream()
+        .map(service -> ServerInterceptors.intercept(service.build(), new CallAttributes()))
+        .toList();
+  }
+}
