@@ -2,9 +2,7 @@ package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -47,14 +45,8 @@ final class FormApi {
   }
 
   Route route() {
-    return new Route(
-        "POST",
-        "/request",
-        maxBodyBytes(calls.gate.limits()),
-        true,
-        Level.USER,
-        (Handler.Async) this::request,
-        FormApi::error);
+    return Route.data("POST", "/request", maxBodyBytes(calls.gate.limits()), this::request)
+        .withErrors(FormApi::error);
   }
 
   /** The longest key, twice, and the longest value, all percent-encoded. */

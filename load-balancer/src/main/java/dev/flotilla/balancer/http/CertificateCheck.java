@@ -7,7 +7,6 @@ import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
 import dev.flotilla.tls.TlsDetector;
 import io.netty.channel.Channel;
-import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -50,24 +49,20 @@ public final class CertificateCheck {
 
   /** The principal of the client certificate; null without one, or for a node or balancer. */
   public static @Nullable Principal principal(@Nullable SSLSession session) {
-    return CertificateIdentity.of(session).stream()
-        .flatMap(identity -> principal(identity).stream())
-        .findFirst()
-        .orElse(null);
-  }
-
-  private static Optional<Principal> principal(CertificateIdentity identity) {
-    return switch (identity.role()) {
-      case ADMIN -> Optional.of(principal(identity, Set.of(AccessRules.ROOT)));
-      case CLIENT -> Optional.of(principal(identity, Set.of(AccessRules.EVERY_KEY)));
-      case MONITOR -> Optional.of(principal(identity, Set.of(AccessRules.MONITOR)));
-      case USER -> Optional.of(principal(identity, Set.of()));
-      case NODE, BALANCER -> Optional.empty();
-    };
-  }
-
-  private static Principal principal(CertificateIdentity identity, Set<String> roles) {
-    return new Principal(identity.name(), roles, ByteString.EMPTY);
+    for (CertificateIdentity identity : CertificateIdentity.of(session)) {
+      Set<String> roles =
+          switch (identity.role()) {
+            case ADMIN -> Set.of(AccessRules.ROOT);
+            case CLIENT -> Set.of(AccessRules.EVERY_KEY);
+            case MONITOR -> Set.of(AccessRules.MONITOR);
+            case USER -> Set.of();
+            case NODE, BALANCER -> null;
+          };
+      if (roles != null) {
+        return new Principal(identity.name(), roles, ByteString.EMPTY);
+      }
+    }
+    return null;
   }
 
   private static boolean has(@Nullable SSLSession session, Set<Role> roles) {

@@ -21,6 +21,7 @@ public final class ChunkedBody {
   private static final int READY_BYTES = 64 << 10;
 
   private final AtomicLong unsentBytes = new AtomicLong();
+  private volatile boolean failed;
 
   // Guarded by this.
   private final Queue<HttpContent> pendingParts = new ArrayDeque<>();
@@ -44,6 +45,11 @@ public final class ChunkedBody {
 
   boolean isSent() {
     return unsentBytes.get() == 0;
+  }
+
+  /** Whether a part could not be sent. */
+  boolean hasFailed() {
+    return failed;
   }
 
   public void write(byte[] part) {
@@ -88,6 +94,9 @@ public final class ChunkedBody {
     boolean last = part instanceof LastHttpContent;
     to.writeAndFlush(part)
         .addListener(sent -> {
+          if (!sent.isSuccess()) {
+            failed = true;
+          }
           // One atomic update, so that a writer on another thread cannot miss onReady.
           long left = unsentBytes.addAndGet(-bytes);
           boolean readyAgain = left < READY_BYTES && left + bytes >= READY_BYTES;

@@ -27,13 +27,14 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.util.ReferenceCountUtil;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,8 +84,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private Route route;
   private @Nullable WebRequest request;
 
-  /** Whether a streamed response has no unsent data; null when no response is streamed. */
-  private @Nullable BooleanSupplier allSent;
+  /** Null when no response is streamed. */
+  private @Nullable ChunkedBody streamed;
 
   /** Runs if the caller disconnects before the response ends; may be null. */
   private @Nullable Runnable onHangUp;
@@ -385,38 +386,33 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       response.forbidCaching();
     }
     boolean last = !received || !keepAlive || port.isClosing();
-    WebResponse.Stream writer = response.stream;
     ChunkedBody chunks = response.chunks;
-    if (writer == null && chunks == null) {
+    if (chunks == null) {
       HttpResponse full = response.toNetty(head, last, http10);
       deadlineNanos += response.bodyBytes() * NANOS_PER_BYTE;
       channel.writeAndFlush(full).addListener(sent -> sent(sent.isSuccess(), last));
-    } else {
-      HttpResponse begin = response.toNetty(head, last || http10 || head, http10);
-      ChannelFuture headersWritten = channel.writeAndFlush(begin);
-      if (head) {
-        headersWritten.addListener(ChannelFutureListener.CLOSE); // also ends the stream
-      }
-      if (chunks != null) {
-        write(chunks, last || http10);
-      } else if (writer != null) {
-        write(writer, last || http10);
-      }
+      return;
+    }
+    boolean closes = last || http10;
+    ChannelFuture headers = channel.writeAndFlush(response.toNetty(head, closes || head, http10));
+    if (head) {
+      headers.addListener(ChannelFutureListener.CLOSE); // also ends the stream
+    }
+    streamed = chunks;
+    chunks.open(channel, () -> deadlineNanos = now() + GRACE_NANOS, ok -> sent(ok, closes));
+    if (response.writer != null) {
+      write(response.writer, chunks);
     }
   }
 
-  private void write(ChunkedBody body, boolean last) {
-    allSent = body::isSent;
-    body.open(channel, () -> deadlineNanos = now() + GRACE_NANOS, success -> sent(success, last));
-  }
-
-  private void write(WebResponse.Stream body, boolean last) {
-    ResponseStream out = new ResponseStream(channel, () -> deadlineNanos = now() + GRACE_NANOS);
-    allSent = out::isSent;
+  private void write(WebResponse.Stream writer, ChunkedBody body) {
+    OutputStream out =
+        new BufferedOutputStream(new ResponseStream(body), ResponseStream.CHUNK_BYTES);
     onThread(() -> {
       try {
-        body.writeTo(out);
-        out.end().addListener(sent -> sent(sent.isSuccess(), last));
+        writer.writeTo(out);
+        out.flush();
+        body.end();
       } catch (IOException e) {
         log.debug("the caller disconnected before its response was written", e);
         onLoop(() -> sent(false, true));
@@ -429,7 +425,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void sent(boolean success, boolean last) {
-    allSent = null;
+    streamed = null;
     onHangUp = null;
     releaseRequest();
     if (!success) {
@@ -473,7 +469,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     long left = deadlineNanos - now();
-    boolean waitsForServer = state == State.HANDLING || (allSent != null && allSent.getAsBoolean());
+    boolean waitsForServer = state == State.HANDLING || (streamed != null && streamed.isSent());
     if (waitsForServer) {
       scheduleCheck(GRACE_NANOS);
     } else if (left > 0) {

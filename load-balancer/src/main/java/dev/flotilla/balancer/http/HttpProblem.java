@@ -15,7 +15,7 @@ public final class HttpProblem extends RuntimeException {
   private final String code;
   private final OutcomeCode outcome;
   private final boolean retryable;
-  private final String detail;
+
   private final ResponseMeta meta;
 
   public HttpProblem(
@@ -30,7 +30,7 @@ public final class HttpProblem extends RuntimeException {
     this.code = code;
     this.outcome = outcome;
     this.retryable = retryable;
-    this.detail = detail;
+
     this.meta = meta;
   }
 
@@ -97,7 +97,7 @@ public final class HttpProblem extends RuntimeException {
   }
 
   public String detail() {
-    return detail;
+    return String.valueOf(getMessage());
   }
 
   ObjectNode document() {
@@ -105,7 +105,7 @@ public final class HttpProblem extends RuntimeException {
         .put("type", "about:blank")
         .put("title", title())
         .put("status", status)
-        .put("detail", detail)
+        .put("detail", detail())
         .put("code", code)
         .put("outcome", outcome.text())
         .put("retryable", retryable)

@@ -157,5 +157,9 @@ public final class Routes {
     public Route withLevel(Level needed) {
       return new Route(method, path, maxBodyBytes, admitted, needed, handler, errors);
     }
+
+    public Route withErrors(Function<HttpProblem, WebResponse> format) {
+      return new Route(method, path, maxBodyBytes, admitted, level, handler, format);
+    }
   }
 }

@@ -61,8 +61,10 @@ public final class WebResponse {
   private @Nullable ResponseMeta meta;
   private @Nullable String contentType;
   private @Nullable ByteBuffer body;
-  @Nullable Stream stream;
   @Nullable ChunkedBody chunks;
+
+  /** Fills {@link #chunks}; null = the route does so itself. */
+  @Nullable Stream writer;
 
   /** Size of the body of the corresponding GET. */
   private int omittedBytes;
@@ -139,10 +141,9 @@ public final class WebResponse {
     return this;
   }
 
-  public WebResponse stream(String type, Stream writer) {
-    contentType = type;
-    stream = writer;
-    return this;
+  public WebResponse stream(String type, Stream from) {
+    writer = from;
+    return chunks(type, new ChunkedBody());
   }
 
   public WebResponse chunks(String type, ChunkedBody from) {
@@ -159,7 +160,7 @@ public final class WebResponse {
    * @param http10 whether the request was HTTP/1.0, which has no chunks and closes by default
    */
   HttpResponse toNetty(boolean head, boolean close, boolean http10) {
-    boolean streamed = stream != null || chunks != null;
+    boolean streamed = chunks != null;
     HttpResponseStatus code = HttpResponseStatus.valueOf(status);
     ByteBuf content = body == null || head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body);
     HttpResponse response =

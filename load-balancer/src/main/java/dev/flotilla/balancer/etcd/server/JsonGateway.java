@@ -45,14 +45,9 @@ final class JsonGateway {
         Message empty = method.getMethodDescriptor().parseRequest(InputStream.nullInputStream());
         Handler.Async handler = request -> answer(method, empty, request);
         routes.add(
-            new Route(
-                "POST",
-                JsonPaths.PREFIX + path.getKey(),
-                MAX_BODY_BYTES,
-                true,
-                MethodLevels.of(path.getValue()),
-                handler,
-                JsonErrors::of));
+            Route.data("POST", JsonPaths.PREFIX + path.getKey(), MAX_BODY_BYTES, handler)
+                .withLevel(MethodLevels.of(path.getValue()))
+                .withErrors(JsonErrors::of));
       }
     }
     return routes;
