@@ -8,6 +8,7 @@ import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,22 +28,20 @@ import java.util.concurrent.CompletableFuture;
  * started are skipped.
  */
 final class BatchApi {
-  private static final int MAX_BODY_BYTES = 8 << 20;
+
   private static final int MAX_RUNNING = 128;
 
   /** Initial limit of concurrent reads, before value sizes are known. */
   private static final int FIRST_READS = 16;
 
   private final KvCalls calls;
-  private final BatchParser parser;
 
   BatchApi(KvCalls calls) {
     this.calls = calls;
-    this.parser = new BatchParser(calls, MAX_BODY_BYTES);
   }
 
   Route route() {
-    return Route.data("POST", "/v1/kv:batch", MAX_BODY_BYTES, this::batch);
+    return Route.data("POST", "/v1/kv:batch", BatchParser.MAX_BYTES, this::batch);
   }
 
   private WebResponse batch(WebRequest request) {
@@ -50,7 +49,8 @@ final class BatchApi {
     if (type == null || !type.toLowerCase(Locale.ROOT).startsWith(WebResponse.JSON)) {
       throw HttpProblem.refused(415, "UNSUPPORTED_MEDIA_TYPE", "a batch is " + WebResponse.JSON);
     }
-    List<KvRequest> operations = parser.parse(request.body());
+    List<KvRequest> operations = BatchParser.parse(request.body());
+    operations.forEach(calls::check);
     CallOptions options = CallHeaders.parse(request);
     return new WebResponse(200)
         .stream(WebResponse.JSON, out -> run(request.permit(), operations, options, out));
@@ -81,7 +81,8 @@ final class BatchApi {
           if (permit == null) {
             break; // continue after an operation completes
           }
-          running.add(start(permit, operation, numbered(options, started)));
+          CallOptions own = numbered(options, started);
+          running.add(new Running(operation, own, permit, permit.execute(operation, own)));
           started++;
         }
         Running next = running.remove();
@@ -101,10 +102,6 @@ final class BatchApi {
     } finally {
       running.forEach(BatchApi::end);
     }
-  }
-
-  private static Running start(Permit permit, KvRequest operation, CallOptions options) {
-    return new Running(operation, options, permit, permit.execute(operation, options));
   }
 
   /**
@@ -148,47 +145,24 @@ final class BatchApi {
   }
 
   private void result(JsonBytes json, KvRequest operation, KvAnswer answer) {
-    switch (answer) {
-      case KvAnswer.Found found -> {
-        begin(json, 200, answer);
-        json.raw(",\"revision\":").number(found.revision()).raw(",");
-        json.bytes("value", found.value()).raw("}");
-      }
-      case KvAnswer.Written written -> {
-        int status =
-            operation instanceof KvRequest.Put
-                ? (written.existed() ? 200 : 201)
-                : (written.existed() ? 204 : 404);
-        begin(json, status, answer);
-        json.raw(",\"revision\":").number(written.revision()).raw("}");
-      }
-      case KvAnswer.Added added -> {
-        begin(json, added.existed() ? 200 : 201, answer);
-        json.raw(",\"revision\":").number(added.revision());
-        json.raw(",\"sum\":").number(added.sum()).raw("}");
-      }
-      case KvAnswer.Returned returned -> {
-        begin(json, 200, answer);
-        json.raw(",\"revision\":").number(returned.revision()).raw(",");
-        json.bytes("value", returned.value()).raw("}");
-      }
-      case KvAnswer.Absent absent -> begin(json, 404, absent).raw("}");
-      default -> problem(json, calls.problem(answer));
-    }
-  }
-
-  private JsonBytes begin(JsonBytes json, int status, KvAnswer answer) {
-    json.raw("{\"status\":").number(status);
+    HttpProblem problem = answer.outcome() == OutcomeCode.APPLIED ? null : calls.problem(answer);
+    json.raw("{\"status\":")
+        .number(problem == null ? KvCalls.status(operation, answer) : problem.status());
     json.raw(",\"outcome\":").string(answer.outcome().text());
-    return json.raw(",\"group\":").string(calls.groupName(answer.group()));
-  }
-
-  private static void problem(JsonBytes json, HttpProblem problem) {
-    json.raw("{\"status\":").number(problem.status());
-    json.raw(",\"outcome\":").string(problem.outcome().text());
-    json.raw(",\"group\":").string(problem.meta().group());
-    json.raw(",\"code\":").string(problem.code());
-    json.raw(problem.retryable() ? ",\"retryable\":true" : ",\"retryable\":false");
-    json.raw(",\"detail\":").string(problem.detail()).raw("}");
+    json.raw(",\"group\":").string(calls.groupName(answer.group()));
+    if (problem != null) {
+      json.raw(",\"code\":").string(problem.code());
+      json.raw(problem.retryable() ? ",\"retryable\":true" : ",\"retryable\":false");
+      json.raw(",\"detail\":").string(problem.detail());
+    } else if (!(answer instanceof KvAnswer.Absent)) {
+      json.raw(",\"revision\":").number(KvCalls.revision(answer));
+    }
+    switch (answer) {
+      case KvAnswer.Found found -> json.raw(",").bytes("value", found.value());
+      case KvAnswer.Returned returned -> json.raw(",").bytes("value", returned.value());
+      case KvAnswer.Added added -> json.raw(",\"sum\":").number(added.sum());
+      default -> {}
+    }
+    json.raw("}");
   }
 }

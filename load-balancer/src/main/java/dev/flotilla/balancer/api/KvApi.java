@@ -7,6 +7,7 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.KvRequest.Get;
@@ -51,21 +52,8 @@ final class KvApi {
           "a value can only be replaced as a whole, without Content-Range");
     }
     Precondition precondition = Preconditions.of(request);
-    long ttlMillis =
-        QueryString.parse(request.query(), Set.of("ttl"))
-            .text("ttl")
-            .map(Durations::ttlMillis)
-            .orElse(0L);
-    return calls
-        .execute(request, new KvRequest.Put(key, request.body(), precondition, ttlMillis))
-        .thenApply(answer -> {
-          if (answer instanceof KvAnswer.Written written) {
-            return new WebResponse(written.existed() ? 200 : 201)
-                .header("ETag", Preconditions.etag(written.revision()))
-                .meta(calls.meta(written));
-          }
-          throw calls.problem(answer);
-        });
+    long ttlMillis = ttlMillis(QueryString.parse(request.query(), Set.of("ttl")), "ttl");
+    return write(request, new KvRequest.Put(key, request.body(), precondition, ttlMillis));
   }
 
   /** Handles a POST without a body: add or touch. */
@@ -85,36 +73,53 @@ final class KvApi {
     if (!(Preconditions.of(request) instanceof Precondition.None)) {
       throw HttpProblem.badRequest("the conditions of add are min and max, not If-Match");
     }
-    KvRequest operation =
-        new KvRequest.Add(
-            key,
-            number(query, "add", 0),
-            number(query, "min", Long.MIN_VALUE),
-            number(query, "max", Long.MAX_VALUE),
-            query.text("ttl").map(Durations::ttlMillis).orElse(0L));
-    return calls
-        .execute(request, operation)
-        .thenApply(answer -> {
-          if (answer instanceof KvAnswer.Added added) {
-            return new WebResponse(added.existed() ? 200 : 201)
-                .header("ETag", Preconditions.etag(added.revision()))
-                .meta(calls.meta(added))
-                .body("text/plain", StandardCharsets.US_ASCII.encode(Long.toString(added.sum())));
-          }
-          throw calls.problem(answer);
-        });
+    long delta = number(query, "add", 0);
+    long min = number(query, "min", Long.MIN_VALUE);
+    long max = number(query, "max", Long.MAX_VALUE);
+    return write(request, new KvRequest.Add(key, delta, min, max, ttlMillis(query, "ttl")));
   }
 
   /** Gives a key a new time to live. */
   private CompletableFuture<WebResponse> touch(WebRequest request) {
     QueryString query = QueryString.parse(request.query(), Set.of("touch", "include"));
-    long ttlMillis = query.text("touch").map(Durations::ttlMillis).orElseThrow();
-    KvRequest operation =
-        new KvRequest.Touch(key(request), presentIf(request), ttlMillis, returnsValue(query));
-    return calls
-        .execute(request, operation)
-        .thenApply(answer ->
-            changed(answer).header("ETag", Preconditions.etag(calls.meta(answer).revision())));
+    long ttl = ttlMillis(query, "touch");
+    return write(
+        request, new KvRequest.Touch(key(request), presentIf(request), ttl, returnsValue(query)));
+  }
+
+  private CompletableFuture<WebResponse> delete(WebRequest request) {
+    byte[] key = key(request);
+    QueryString query = QueryString.parse(request.query(), Set.of("include"));
+    return write(request, new KvRequest.Delete(key, presentIf(request), returnsValue(query)));
+  }
+
+  private CompletableFuture<WebResponse> write(WebRequest request, KvRequest operation) {
+    return calls.execute(request, operation).thenApply(answer -> written(operation, answer));
+  }
+
+  /** The body is a counter's sum, or the value if it was asked for. */
+  private WebResponse written(KvRequest operation, KvAnswer answer) {
+    int status = KvCalls.status(operation, answer);
+    if (answer.outcome() != OutcomeCode.APPLIED || status == 404) {
+      throw calls.problem(answer);
+    }
+    WebResponse response = new WebResponse(status).meta(calls.meta(answer));
+    if (!(operation instanceof KvRequest.Delete)) {
+      response.header("ETag", Preconditions.etag(KvCalls.revision(answer)));
+    }
+    return switch (answer) {
+      case KvAnswer.Written _ -> response;
+      case KvAnswer.Added added ->
+          response.body("text/plain", StandardCharsets.US_ASCII.encode(Long.toString(added.sum())));
+      case KvAnswer.Returned old ->
+          value(response).body(OCTETS, old.value().asReadOnlyByteBuffer());
+      default -> throw calls.unexpected(answer);
+    };
+  }
+
+  /** 0 when the parameter is absent. */
+  private static long ttlMillis(QueryString query, String name) {
+    return query.text(name).map(Durations::ttlMillis).orElse(0L);
   }
 
   private static Precondition presentIf(WebRequest request) {
@@ -132,19 +137,6 @@ final class KvApi {
     return query.text("include").isPresent();
   }
 
-  /** A key was touched or deleted; the body is the value if it was asked for. */
-  private WebResponse changed(KvAnswer answer) {
-    return switch (answer) {
-      case KvAnswer.Returned returned ->
-          value(new WebResponse(200))
-              .meta(calls.meta(returned))
-              .body(OCTETS, returned.value().asReadOnlyByteBuffer());
-      case KvAnswer.Written written when written.existed() ->
-          new WebResponse(204).meta(calls.meta(written));
-      default -> throw calls.problem(answer);
-    };
-  }
-
   private static WebResponse value(WebResponse response) {
     return response.header("X-Content-Type-Options", "nosniff"); // never render a value as HTML
   }
@@ -155,14 +147,6 @@ final class KvApi {
     } catch (NumberFormatException e) {
       throw HttpProblem.badRequest(name + " must be a whole number of 64 bits");
     }
-  }
-
-  private CompletableFuture<WebResponse> delete(WebRequest request) {
-    byte[] key = key(request);
-    QueryString query = QueryString.parse(request.query(), Set.of("include"));
-    return calls
-        .execute(request, new KvRequest.Delete(key, presentIf(request), returnsValue(query)))
-        .thenApply(this::changed);
   }
 
   private CompletableFuture<WebResponse> read(WebRequest request, boolean head) {

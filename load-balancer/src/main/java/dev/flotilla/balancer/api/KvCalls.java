@@ -57,7 +57,7 @@ public final class KvCalls {
 
   private KvAnswer successful(KvAnswer answer) {
     if (answer instanceof KvAnswer.Failed failed) {
-      throw failure(failed);
+      throw problem(failed);
     }
     return answer;
   }
@@ -85,7 +85,7 @@ public final class KvCalls {
   void check(KvRequest request) {
     KvAnswer.Failed refused = gate.check(request);
     if (refused != null) {
-      throw failure(refused);
+      throw problem(refused);
     }
   }
 
@@ -108,27 +108,32 @@ public final class KvCalls {
   }
 
   public ResponseMeta meta(KvAnswer answer) {
-    long revision =
-        switch (answer) {
-          case KvAnswer.Written written -> written.revision();
-          case KvAnswer.Added added -> added.revision();
-          case KvAnswer.Returned returned -> returned.revision();
-          case KvAnswer.OutOfBounds refused -> refused.revision();
-          case KvAnswer.ConditionFailed failed -> failed.revision();
-          case KvAnswer.Found found -> found.revision();
-          case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
-        };
-    return new ResponseMeta(groupName(answer.group()), answer.term(), revision);
+    return new ResponseMeta(groupName(answer.group()), answer.term(), revision(answer));
   }
 
-  HttpProblem failure(KvAnswer.Failed failed) {
-    return new HttpProblem(
-        status(failed.code()),
-        failed.code().name(),
-        failed.outcome(),
-        failed.code().retryable(),
-        meta(failed),
-        failed.message());
+  /** The key's revision; 0 when it is absent or unknown. */
+  static long revision(KvAnswer answer) {
+    return switch (answer) {
+      case KvAnswer.Written written -> written.revision();
+      case KvAnswer.Added added -> added.revision();
+      case KvAnswer.Returned returned -> returned.revision();
+      case KvAnswer.OutOfBounds refused -> refused.revision();
+      case KvAnswer.ConditionFailed failed -> failed.revision();
+      case KvAnswer.Found found -> found.revision();
+      case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
+    };
+  }
+
+  /** The status of an operation that was applied, alone or in a batch. */
+  static int status(KvRequest operation, KvAnswer answer) {
+    return switch (answer) {
+      case KvAnswer.Written put when operation instanceof KvRequest.Put ->
+          put.existed() ? 200 : 201;
+      case KvAnswer.Written written -> written.existed() ? 204 : 404;
+      case KvAnswer.Added added -> added.existed() ? 200 : 201;
+      case KvAnswer.Absent _ -> 404;
+      default -> 200;
+    };
   }
 
   private static int status(FailureCode code) {
@@ -147,7 +152,9 @@ public final class KvCalls {
   /** Maps an unsuccessful answer to an HTTP error. */
   public HttpProblem problem(KvAnswer answer) {
     return switch (answer) {
-      case KvAnswer.Failed failed -> failure(failed);
+      case KvAnswer.Failed(_, _, FailureCode code, OutcomeCode outcome, String message) ->
+          new HttpProblem(
+              status(code), code.name(), outcome, code.retryable(), meta(answer), message);
       case KvAnswer.ConditionFailed failed ->
           notApplied(
               412,

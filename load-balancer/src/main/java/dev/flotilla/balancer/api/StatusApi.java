@@ -23,7 +23,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -58,17 +57,12 @@ record StatusApi(
     ArrayNode lacking = JsonBody.array();
     Map<GroupView, CompletableFuture<KvAnswer>> reads = new LinkedHashMap<>();
     for (GroupView group : service.groups()) {
-      if (group.isMeta()) {
-        continue;
-      }
-      if (group.kind() == GroupKind.MVCC) {
+      if (group.kind() == GroupKind.MVCC && !group.isMeta()) {
         reads.put(group, service.execute(new KvRequest.Probe(group.id()), READINESS));
       } else if (group.slots() > 0) {
-        byte[] key = aKeyOf(group.id());
-        reads.put(
-            group,
-            service.execute(
-                new KvRequest.Get(key, 0, KvRequest.Consistency.LINEARIZABLE), READINESS));
+        KvRequest get =
+            new KvRequest.Get(aKeyOf(group.id()), 0, KvRequest.Consistency.LINEARIZABLE);
+        reads.put(group, service.execute(get, READINESS));
       }
     }
     for (Map.Entry<GroupView, CompletableFuture<KvAnswer>> read : reads.entrySet()) {
@@ -125,14 +119,10 @@ record StatusApi(
             .put("slots", Slots.COUNT);
     ArrayNode groups = json.putArray("groups");
     cluster.groups().forEach(group -> groups.add(group(group)));
-    List<Integer> sharded =
-        IntStream.range(0, groups.size())
-            .filter(i -> cluster.groups().get(i).kind() == GroupKind.KV)
-            .boxed()
-            .toList();
     json.set("findings", DashboardJson.findings(cluster.diagnosis()));
+    var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
-      SingleGroupStatus.addTo(json, groups.get(sharded.getFirst()));
+      SingleGroupStatus.addTo(json, group(sharded.getFirst()));
     }
     return WebResponse.json(200, json);
   }

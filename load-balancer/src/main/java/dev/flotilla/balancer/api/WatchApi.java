@@ -54,7 +54,7 @@ final class WatchApi {
                     .orElseThrow(() -> HttpProblem.badRequest("the event id is invalid")));
     KvAnswer.Failed refused = request.permit().decideWatch(range);
     if (refused != null) {
-      throw calls.failure(refused);
+      throw calls.problem(refused);
     }
     if (!request.permit().countAs(RequestKind.WAITING)) {
       throw HttpProblem.overloaded(429, "too many watches are open");

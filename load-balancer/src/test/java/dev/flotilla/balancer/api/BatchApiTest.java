@@ -133,6 +133,16 @@ final class BatchApiTest {
   }
 
   @Test
+  void aThousandOperationsFitWithAllTheirFields() {
+    String put =
+        """
+        {"op":"put","key":"k","value":"","ttl":"1s","if_revision":1,"if_absent":false,"if_present":false}
+        """;
+    assertThat(batch("{\"ops\":[" + (put + ",").repeat(999) + put + "]}").statusCode())
+        .isEqualTo(200);
+  }
+
+  @Test
   void aBatchWithAnyNonsenseInItIsRefusedAsAWhole() {
     String good = "{\"op\":\"put\",\"key\":\"a\",\"value\":\"1\"},";
     for (String wrong :
@@ -159,6 +169,10 @@ final class BatchApiTest {
           "{\"op\":\"put\",\"key\":\"a\",\"key\":\"b\",\"value\":\"c\"}",
           "{\"op\":\"put\",\"key\":\"a\",\"key_base64\":\"YQ==\",\"value\":\"c\"}",
           "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\",\"return_value\":true}",
+          "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\",\"ttl_base64\":\"MXM=\"}",
+          "{\"op\":\"delete\",\"key\":\"a\",\"if_revision\":1,\"if_present\":true}",
+          "{\"op\":\"add\",\"key\":\"a\",\"delta\":9223372036854775808}",
+          "{\"op\":\"get\",\"key\":[" + "0,".repeat(100_000) + "0]}",
           "7"
         }) {
       HttpResponse<String> answer = batch("{\"ops\":[" + good + wrong + "]}");
