@@ -16,8 +16,8 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,23 +25,10 @@ import org.jspecify.annotations.Nullable;
  * first event has no rate for it.
  */
 public final class RequestMetrics implements RouterEvents {
-  private static final Duration[] BUCKETS = {
-    Duration.ofNanos(100_000),
-    Duration.ofNanos(250_000),
-    Duration.ofNanos(500_000),
-    Duration.ofMillis(1),
-    Duration.ofMillis(2),
-    Duration.ofMillis(5),
-    Duration.ofMillis(10),
-    Duration.ofMillis(25),
-    Duration.ofMillis(50),
-    Duration.ofMillis(100),
-    Duration.ofMillis(250),
-    Duration.ofMillis(500),
-    Duration.ofSeconds(1),
-    Duration.ofMillis(2_500),
-    Duration.ofSeconds(5),
-  };
+  private static final Duration[] BUCKETS =
+      DoubleStream.of(0.1, 0.25, 0.5, 1, 2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000)
+          .mapToObj(millis -> Duration.ofNanos(Math.round(millis * 1e6)))
+          .toArray(Duration[]::new);
 
   private final Map<Integer, GroupMeters> groups = new HashMap<>();
   private final Map<Op, Timer> durations;
@@ -76,49 +63,40 @@ public final class RequestMetrics implements RouterEvents {
     final Counter cacheMisses;
     final Counter redirects;
 
+    private final MeterRegistry registry;
+    private final String group;
+
     GroupMeters(MeterRegistry registry, String group) {
-      BiFunction<String, String, Counter.Builder> counter =
-          (name, description) ->
-              Counter.builder("flotilla_balancer_" + name)
-                  .description(description)
-                  .tag("group", group);
+      this.registry = registry;
+      this.group = group;
       requests =
-          each(
-              Op.values(),
-              op ->
-                  each(
-                      OutcomeCode.values(),
-                      outcome ->
-                          counter
-                              .apply("requests", "Requests answered.")
-                              .tags("op", op.text(), "outcome", outcome.text())
-                              .register(registry)));
+          each(Op.values(), op -> each(OutcomeCode.values(), outcome -> requests(op, outcome)));
       retries =
           each(
               RetryReason.values(),
-              reason ->
-                  counter
-                      .apply("retries", "Requests sent again.")
-                      .tag("reason", reason.text())
-                      .register(registry));
-      failures =
-          each(
-              FailureCode.values(),
-              code ->
-                  counter
-                      .apply(
-                          "failures", "Requests without an answer from the group's state machine.")
-                      .tag("code", code.name().toLowerCase(Locale.ROOT))
-                      .register(registry));
-      cacheHits =
-          counter
-              .apply("leader_cache_hits", "Requests whose group's leader was known.")
-              .register(registry);
+              reason -> counter("retries", "Requests sent again.", "reason", reason.text()));
+      failures = each(FailureCode.values(), this::failures);
+      cacheHits = counter("leader_cache_hits", "Requests whose group's leader was known.");
       cacheMisses =
-          counter
-              .apply("leader_cache_misses", "Requests that waited for their leader to be found.")
-              .register(registry);
-      redirects = counter.apply("redirects", "Requests that a node redirected.").register(registry);
+          counter("leader_cache_misses", "Requests that waited for their leader to be found.");
+      redirects = counter("redirects", "Requests that a node redirected.");
+    }
+
+    private Counter requests(Op op, OutcomeCode outcome) {
+      return counter("requests", "Requests answered.", "op", op.text(), "outcome", outcome.text());
+    }
+
+    private Counter failures(FailureCode code) {
+      String description = "Requests without an answer from the group's state machine.";
+      return counter("failures", description, "code", code.name().toLowerCase(Locale.ROOT));
+    }
+
+    private Counter counter(String name, String description, String... tags) {
+      return Counter.builder("flotilla_balancer_" + name)
+          .description(description)
+          .tag("group", group)
+          .tags(tags)
+          .register(registry);
     }
   }
 
