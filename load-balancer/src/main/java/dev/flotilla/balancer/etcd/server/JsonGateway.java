@@ -3,6 +3,7 @@ package dev.flotilla.balancer.etcd.server;
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.etcd.Admission;
 import dev.flotilla.balancer.etcd.MethodLevels;
+import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
@@ -10,10 +11,10 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,35 +42,28 @@ final class JsonGateway {
           (ServerMethodDefinition<Message, Message>)
               methods.get(path.getValue().getFullMethodName());
       if (method != null) {
-        Handler.Async handler = request -> answer(method, request);
+        Message empty = method.getMethodDescriptor().parseRequest(InputStream.nullInputStream());
+        Handler.Async handler = request -> answer(method, empty, request);
         routes.add(
-            new Route(
-                "POST",
-                JsonPaths.PREFIX + path.getKey(),
-                MAX_BODY_BYTES,
-                true,
-                MethodLevels.of(path.getValue()),
-                handler,
-                JsonErrors::of));
+            Route.data("POST", JsonPaths.PREFIX + path.getKey(), MAX_BODY_BYTES, handler)
+                .withLevel(MethodLevels.of(path.getValue()))
+                .withErrors(JsonErrors::of));
       }
     }
     return routes;
   }
 
   private static CompletableFuture<WebResponse> answer(
-      ServerMethodDefinition<Message, Message> definition, WebRequest request) {
-    MethodDescriptor<Message, Message> method = definition.getMethodDescriptor();
-    boolean manyRequests = !method.getType().clientSendsOneMessage();
+      ServerMethodDefinition<Message, Message> definition, Message empty, WebRequest request) {
+    boolean manyRequests = !definition.getMethodDescriptor().getType().clientSendsOneMessage();
     List<Message> messages;
     try {
-      messages =
-          JsonMessages.read(
-              request.body(), prototype(method), manyRequests ? Integer.MAX_VALUE : 1);
+      messages = JsonMessages.read(request.body(), empty, manyRequests ? Integer.MAX_VALUE : 1);
     } catch (JsonMessages.MalformedException e) {
       return refuse(manyRequests ? Status.UNKNOWN : Status.INVALID_ARGUMENT, e.getMessage());
     }
     if (messages.isEmpty() && !manyRequests) {
-      messages = List.of(prototype(method));
+      messages = List.of(empty);
     }
     for (Message message : messages) {
       if (message.getSerializedSize() > EtcdServer.MAX_MESSAGE_BYTES) {
@@ -92,7 +86,7 @@ final class JsonGateway {
     MethodDescriptor<Message, Message> method = definition.getMethodDescriptor();
     // Over HTTP a keep-alive call is short-lived: it ends after its last response.
     boolean waits = Admission.waits(method) && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
-    if (waits && !request.permit().becomeWaiting()) {
+    if (waits && !request.permit().countAs(RequestKind.WAITING)) {
       return CompletableFuture.completedFuture(JsonErrors.response(Admission.REFUSED));
     }
     JsonAnswers answers =
@@ -109,13 +103,5 @@ final class JsonGateway {
     }
     call.start(definition.getServerCallHandler());
     return answers.response;
-  }
-
-  private static Message prototype(MethodDescriptor<Message, Message> method) {
-    if (method.getRequestMarshaller() instanceof PrototypeMarshaller<Message> marshaller
-        && marshaller.getMessagePrototype() != null) {
-      return marshaller.getMessagePrototype();
-    }
-    throw new IllegalStateException(method.getFullMethodName() + " does not speak protobuf");
   }
 }
