@@ -1,15 +1,12 @@
 package dev.flotilla.bench;
 
-import dev.flotilla.bench.driver.CallbackDriver;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.protocol.EtcdClient;
 import dev.flotilla.bench.protocol.EtcdJsonProtocol;
 import dev.flotilla.bench.protocol.FormProtocol;
 import dev.flotilla.bench.protocol.NativeDrivers;
-import dev.flotilla.bench.protocol.Protocol;
 import dev.flotilla.bench.protocol.RestProtocol;
-import dev.flotilla.bench.protocol.SocketDriver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -102,26 +99,15 @@ final class DriverOptions {
       throw refusal(
           "--separate-connections is for --protocol stream and etcd; the others always have them");
     }
+    Duration limit = Duration.ofNanos((long) (timeout * 1e9));
+    String authority = balancer.authority();
     return switch (protocol) {
-      case FORM -> balancer(new FormProtocol(balancer.authority()));
-      case REST -> balancer(new RestProtocol(balancer.authority()));
-      case ETCD_JSON -> balancer(new EtcdJsonProtocol(balancer.authority()));
-      case ETCD -> {
-        InetSocketAddress server = server();
-        yield new Opened(
-            connections ->
-                new CallbackDriver(
-                    connections,
-                    new EtcdClient(server, separate ? connections : 1, timeoutNanos())),
-            balancer.authority(),
-            () -> {});
-      }
-      case STREAM -> nodes(threads);
+      case FORM -> atUrl(new FormProtocol(authority).drivers(server(), limit));
+      case REST -> atUrl(new RestProtocol(authority).drivers(server(), limit));
+      case ETCD_JSON -> atUrl(new EtcdJsonProtocol(authority).drivers(server(), limit));
+      case ETCD -> atUrl(EtcdClient.drivers(server(), separate, limit));
+      case STREAM -> nodes(threads, limit);
     };
-  }
-
-  private long timeoutNanos() {
-    return (long) (timeout * 1e9);
   }
 
   private InetSocketAddress server() {
@@ -132,15 +118,11 @@ final class DriverOptions {
     return server;
   }
 
-  private Opened balancer(Protocol<?> protocol) {
-    InetSocketAddress server = server();
-    return new Opened(
-        connections -> new SocketDriver<>(server, connections, protocol, timeoutNanos()),
-        balancer.authority(),
-        () -> {});
+  private Opened atUrl(Driver.Factory drivers) {
+    return new Opened(drivers, balancer.authority(), () -> {});
   }
 
-  private Opened nodes(int threads) throws IOException {
+  private Opened nodes(int threads, Duration limit) throws IOException {
     String id = cluster;
     List<String> addresses = nodes;
     if (nodes.isEmpty()) {
@@ -148,7 +130,6 @@ final class DriverOptions {
       id = file.cluster();
       addresses = file.nodes().stream().map(ClusterDirectory.Node::grpc).toList();
     }
-    Duration limit = Duration.ofMillis((long) (timeout * 1_000));
     NativeDrivers drivers = new NativeDrivers(id, addresses, threads, separate, limit);
     return new Opened(drivers, drivers.cluster(), drivers);
   }

@@ -3,9 +3,10 @@ package dev.flotilla.bench;
 import dev.flotilla.bench.etcd.FanOut;
 import dev.flotilla.bench.etcd.KeepAlives;
 import dev.flotilla.bench.etcd.Measurement;
+import dev.flotilla.bench.protocol.EtcdClient;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import java.io.PrintWriter;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -63,13 +64,7 @@ final class EtcdCommand implements Callable<Integer> {
       throw new ParameterException(spec.commandLine(), "numbers are from 1 to " + MAX);
     }
     List<ManagedChannel> channels =
-        Stream.<ManagedChannel>generate(() ->
-                NettyChannelBuilder.forAddress(server.host(), server.port())
-                    .usePlaintext()
-                    .directExecutor()
-                    .build())
-            .limit(connections)
-            .toList();
+        EtcdClient.channels(new InetSocketAddress(server.host(), server.port()), connections);
     PrintWriter out = spec.commandLine().getOut();
     out.printf("%-10s %8s %10s %9s %9s%n", "", "number", "per second", "p50 ms", "p99 ms");
     try {

@@ -137,8 +137,7 @@ final class RunCommand implements Callable<Integer> {
   @Option(
       names = "--load",
       negatable = true,
-      description =
-          "Write every key first, once for all rows. Default: if a workload reads" + " keys.")
+      description = "Write every key first, once for all rows. Default: if a workload reads keys.")
   private @Nullable Boolean load;
 
   @Option(names = "--seed", description = "Random seed for operations, keys, values and times.")

@@ -1,7 +1,10 @@
 package dev.flotilla.bench;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Formats results as a text table: one line per row, plus detail lines. */
 final class RunTable {
@@ -30,10 +33,10 @@ final class RunTable {
   }
 
   static String row(RunReport.Row row) {
-    StringBuilder text = new StringBuilder();
-    text.append(
+    List<String> lines = new ArrayList<>();
+    lines.add(
         format(
-            "%-10s%-9s%,8d%,11d%s%,9d%9.1f%n",
+            "%-10s%-9s%,8d%,11d%s%,9d%9.1f",
             row.workload(),
             row.distribution(),
             row.clients(),
@@ -43,37 +46,34 @@ final class RunTable {
             row.clientCpuMicrosPerOperation()));
     if (row.kinds().size() > 1) {
       row.kinds()
-          .forEach((name, kind) ->
-              text.append(
-                  format(
-                      "  %-25s%,11.0f%s%n",
-                      name,
-                      kind.operations() / row.measuredSeconds(),
-                      latencies(kind.latencyMicros()))));
+          .forEach((name, kind) -> {
+            double perSecond = kind.operations() / row.measuredSeconds();
+            lines.add(format("%-25s%,11.0f%s", name, perSecond, latencies(kind.latencyMicros())));
+          });
     }
     RunReport.OpenLoop open = row.openLoop();
     if (open.due() > 0) {
-      text.append(
+      lines.add(
           format(
-              "  %,d due, %,d not started because the backlog was full, %,d waiting at the end%n",
+              "%,d due, %,d not started because the backlog was full, %,d waiting at the end",
               open.due(), open.notStarted(), open.waitingAtEnd()));
     }
     if (row.conflicts() > 0) {
-      text.append(format("  %,d conflicts: another client changed the key%n", row.conflicts()));
+      lines.add(format("%,d conflicts: another client changed the key", row.conflicts()));
     }
     if (row.operationsByGroup().keySet().stream().anyMatch(group -> group > 0)) {
-      text.append("  ").append(groups(row)).append('\n');
+      lines.add(groups(row));
     }
     for (RunReport.Failures failed : row.failures()) {
-      text.append(
+      lines.add(
           format(
-              "  %,d failed: %s (%s), first: %s%n",
+              "%,d failed: %s (%s), first: %s",
               failed.count(), failed.code(), failed.outcome(), failed.sample()));
     }
     if (row.reconnects() > 0) {
-      text.append(format("  %,d reconnects%n", row.reconnects()));
+      lines.add(format("%,d reconnects", row.reconnects()));
     }
-    return text.toString();
+    return String.join("\n  ", lines) + "\n";
   }
 
   private static String groups(RunReport.Row row) {
@@ -88,14 +88,10 @@ final class RunTable {
   }
 
   private static String latencies(RunReport.Percentiles micros) {
-    return format(
-        "%10.2f%10.2f%10.2f%10.2f%10.2f%10.2f",
-        micros.p50() / 1e3,
-        micros.p90() / 1e3,
-        micros.p99() / 1e3,
-        micros.p999() / 1e3,
-        micros.p9999() / 1e3,
-        micros.max() / 1e3);
+    return Stream.of(
+            micros.p50(), micros.p90(), micros.p99(), micros.p999(), micros.p9999(), micros.max())
+        .map(each -> format("%10.2f", each / 1e3))
+        .collect(Collectors.joining());
   }
 
   private static String format(String format, Object... arguments) {

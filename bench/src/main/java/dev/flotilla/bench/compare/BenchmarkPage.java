@@ -1,10 +1,11 @@
 package dev.flotilla.bench.compare;
 
 import dev.flotilla.bench.compare.SystemUnderTest.ClientType;
+import dev.flotilla.bench.compare.client.Trial;
 import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Measured;
 import dev.flotilla.bench.compare.client.Trial.Settings;
-import dev.flotilla.bench.compare.client.Trial.Work;
+import dev.flotilla.bench.load.Mix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,25 +20,17 @@ import java.util.function.ToDoubleFunction;
  * Generates the comparison section of {@code benchmarks.md} and its charts. The rest of that page
  * is written by hand.
  */
-final class BenchmarkPage {
+record BenchmarkPage(Results results, List<SystemUnderTest> systems) {
 
   static final String BEGIN = "<!-- written by bench/compare/run -->\n";
   static final String END = "<!-- end of what bench/compare/run writes -->\n";
 
-  private final Results results;
-  private final List<SystemUnderTest> systems;
-  private final List<Integer> outstanding;
-
-  /**
-   * @param systems all known systems; those without results are skipped
-   */
-  BenchmarkPage(Results results, List<SystemUnderTest> systems) {
-    this.results = results;
-    this.systems =
+  /** Skips the systems without results. */
+  BenchmarkPage {
+    systems =
         systems.stream()
             .filter(system -> results.head().versions().containsKey(system.name()))
             .toList();
-    this.outstanding = results.outstanding();
   }
 
   /**
@@ -57,7 +50,7 @@ final class BenchmarkPage {
     }
     Files.writeString(
         page, text.substring(0, begin + BEGIN.length()) + markdown() + text.substring(end));
-    for (Work work : Work.values()) {
+    for (Mix work : Trial.WORKLOADS) {
       Files.writeString(folder.resolve(chartPath(work)), chart(work));
     }
   }
@@ -65,7 +58,7 @@ final class BenchmarkPage {
   String markdown() {
     StringBuilder text = new StringBuilder("\n");
     conditions(text);
-    for (Work work : Work.values()) {
+    for (Mix work : Trial.WORKLOADS) {
       line(text, "\n### %s\n", heading(work));
       line(text, "![%s](%s)\n", heading(work), chartPath(work));
       table(text, work);
@@ -81,39 +74,39 @@ final class BenchmarkPage {
     line(text, "- Java: %s. Heap of each server in Java: %s.", head.java(), settings.serverHeap());
     line(
         text,
-        "- Each system runs alone, from empty directories. Figures are medians of %d rounds.",
-        settings.rounds());
-    line(
-        text,
-        "- %,d keys, values of %d bytes. Warm-up: %.0f s of writes and %.0f s of reads; then %.0f s"
-            + " for each figure.",
+        """
+        - Each system runs alone, from empty directories. Figures are medians of %d rounds.
+        - %,d keys, values of %d bytes. Warm-up: %.0f s of writes and %.0f s of reads; then %.0f s \
+        for each figure.
+        - A write is answered after an fsync on a majority (Redis: on its one disk).
+        - Every read finds its key and is linearizable, except those of Ratis (see below).\
+        """,
+        settings.rounds(),
         settings.keys(),
         settings.valueBytes(),
         settings.writesFirstSeconds(),
         settings.readsFirstSeconds(),
         settings.seconds());
-    line(text, "- A write is answered after an fsync on a majority (Redis: on its one disk).");
-    line(
-        text, "- Every read finds its key and is linearizable, except those of Ratis (see below).");
     for (SystemUnderTest system : systems) {
       long failures = results.failures(system.name());
       if (failures > 0) {
         line(text, "- %s: %,d operations failed; they are not counted.", system.title(), failures);
       }
     }
-    line(
-        text,
-        "\n"
-            + "Columns: operations a second by the number in flight; latency as p50/p99 in ms;"
-            + " processor time of all servers/of the");
-    line(text, "client for one operation, in µs, with the most in flight.");
+    text.append(
+        """
+
+        Columns: operations a second by the number in flight; latency as p50/p99 in ms; processor \
+        time of all servers/of the
+        client for one operation, in µs, with the most in flight.
+        """);
   }
 
   /** One row per system and client type. */
-  private void table(StringBuilder text, Work work) {
+  private void table(StringBuilder text, Mix work) {
     List<String> heads = new ArrayList<>(List.of("system", "client"));
-    outstanding.forEach(count -> heads.add("ops/s, " + count));
-    outstanding.forEach(count -> heads.add("ms, " + count));
+    results.outstanding().forEach(count -> heads.add("ops/s, " + count));
+    results.outstanding().forEach(count -> heads.add("ms, " + count));
     heads.add("µs");
     row(text, heads);
     row(text, heads.stream().map(head -> heads.indexOf(head) < 2 ? "---" : "---:").toList());
@@ -124,28 +117,30 @@ final class BenchmarkPage {
     }
   }
 
-  private List<String> figures(SystemUnderTest system, ClientType clientType, Work work) {
+  private List<String> figures(SystemUnderTest system, ClientType clientType, Mix work) {
     List<String> cells = new ArrayList<>(List.of(system.title(), clientType.title()));
     List<Cell> measured =
-        outstanding.stream().map(count -> new Cell(clientType.name(), work, count)).toList();
+        results.outstanding().stream()
+            .map(count -> new Cell(clientType.name(), work, count))
+            .toList();
     for (Cell cell : measured) {
       cells.add(median(system, cell, Measured::operationsPerSecond, BenchmarkPage::count));
     }
     for (Cell cell : measured) {
-      cells.add(
-          median(system, cell, Measured::p50Micros, micros -> digits(micros / 1e3, 2))
-              + "/"
-              + median(system, cell, Measured::p99Micros, micros -> digits(micros / 1e3, 2)));
+      cells.add(pair(system, cell, m -> m.p50Micros() / 1e3, m -> m.p99Micros() / 1e3));
     }
     cells.add(
-        median(system, measured.getLast(), Measured::serverCpuMicros, micros -> digits(micros, 2))
-            + "/"
-            + median(
-                system,
-                measured.getLast(),
-                Measured::clientCpuMicros,
-                micros -> digits(micros, 2)));
+        pair(system, measured.getLast(), Measured::serverCpuMicros, Measured::clientCpuMicros));
     return cells;
+  }
+
+  private String pair(
+      SystemUnderTest system,
+      Cell cell,
+      ToDoubleFunction<Measured> first,
+      ToDoubleFunction<Measured> second) {
+    DoubleFunction<String> text = value -> digits(value, 2);
+    return median(system, cell, first, text) + "/" + median(system, cell, second, text);
   }
 
   private String median(
@@ -173,17 +168,18 @@ final class BenchmarkPage {
   }
 
   /** One bar per table row: throughput at the highest concurrency. */
-  private String chart(Work work) {
+  private String chart(Mix work) {
+    int outstanding = results.outstanding().getLast();
     List<String> labels = new ArrayList<>();
     List<Double> values = new ArrayList<>();
     for (SystemUnderTest system : systems) {
       for (ClientType clientType : system.clientTypes()) {
-        Cell cell = new Cell(clientType.name(), work, outstanding.getLast());
+        Cell cell = new Cell(clientType.name(), work, outstanding);
         labels.add(system.title() + ", " + clientType.title());
         values.add(results.median(system.name(), cell, Measured::operationsPerSecond).orElse(0));
       }
     }
-    String title = heading(work) + " a second, " + outstanding.getLast() + " in flight";
+    String title = heading(work) + " a second, " + outstanding + " in flight";
     return bars(title, labels, values);
   }
 
@@ -199,15 +195,11 @@ final class BenchmarkPage {
     line(svg, "<text x=\"16\" y=\"26\" font-size=\"15\">%s</text>", escaped(title));
     for (int i = 0; i < labels.size(); i++) {
       int y = 54 + 20 * i;
+      String label = escaped(labels.get(i));
+      String bar = "<rect x=\"350\" y=\"%d\" width=\"%.1f\" height=\"13\" fill=\"%s\"/>";
       double width = 440 * values.get(i) / maxValue;
-      line(
-          svg, "<text x=\"340\" y=\"%d\" text-anchor=\"end\">%s</text>", y, escaped(labels.get(i)));
-      line(
-          svg,
-          "<rect x=\"350\" y=\"%d\" width=\"%.1f\" height=\"13\" fill=\"%s\"/>",
-          y - 11,
-          width,
-          labels.get(i).startsWith("Flotilla") ? "#0b5cad" : "#a0a8b0");
+      line(svg, "<text x=\"340\" y=\"%d\" text-anchor=\"end\">%s</text>", y, label);
+      line(svg, bar, y - 11, width, label.startsWith("Flotilla") ? "#0b5cad" : "#a0a8b0");
       line(svg, "<text x=\"%.1f\" y=\"%d\">%s</text>", 356 + width, y, count(values.get(i)));
     }
     return svg.append("</svg>\n").toString();
@@ -228,12 +220,12 @@ final class BenchmarkPage {
     return String.format(Locale.ROOT, "%." + Math.max(0, digits - Math.max(whole, 0)) + "f", value);
   }
 
-  private static String chartPath(Work work) {
-    return work == Work.SET ? "benchmarks/writes.svg" : "benchmarks/reads.svg";
+  private static String chartPath(Mix work) {
+    return work == Mix.SET ? "benchmarks/writes.svg" : "benchmarks/reads.svg";
   }
 
-  private static String heading(Work work) {
-    return work == Work.SET ? "Writes" : "Linearizable reads";
+  private static String heading(Mix work) {
+    return work == Mix.SET ? "Writes" : "Linearizable reads";
   }
 
   private static void row(StringBuilder text, List<String> cells) {

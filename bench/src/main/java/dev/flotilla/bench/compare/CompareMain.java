@@ -39,8 +39,7 @@ public final class CompareMain implements Callable<Integer> {
   private static final List<Integer> OUTSTANDING = List.of(64, 256, 1);
   private static final int KEYS = 100_000;
   private static final int VALUE_BYTES = 128;
-  private static final String SERVER_HEAP = "512m";
-  private static final String CLIENT_HEAP = "1g";
+
   private static final String RESULTS = "benchmarks/results.jsonl";
 
   @Option(names = "--root", hidden = true, required = true)
@@ -102,13 +101,7 @@ public final class CompareMain implements Callable<Integer> {
     Path results = folder.resolve(RESULTS);
     int failedTrials = 0;
     if (!render) {
-      BenchEnvironment environment =
-          new BenchEnvironment(
-              root,
-              Path.of(System.getProperty("java.home", "")),
-              SERVER_HEAP,
-              CLIENT_HEAP,
-              basePort);
+      BenchEnvironment environment = new BenchEnvironment(root, basePort);
       Map<String, String> versions = versions(environment, log);
       if (versions.isEmpty()) {
         log.println("error: nothing to measure");
@@ -178,7 +171,7 @@ public final class CompareMain implements Callable<Integer> {
         quick ? 3 : 30,
         requireNonNullElse(warmup, quick ? 1.0 : 3.0),
         requireNonNullElse(seconds, quick ? 2.0 : 10.0),
-        SERVER_HEAP);
+        BenchEnvironment.SERVER_HEAP);
   }
 
   /** A one-line description of this machine. */

@@ -103,8 +103,7 @@ final class Suite implements AutoCloseable {
                 servers.pids(),
                 system.cells(outstanding),
                 settings);
-        List<String> client =
-            new ArrayList<>(environment.clientJvm(system.starter().clientClassPath(environment)));
+        List<String> client = environment.clientJvm(system.starter().clientClassPath(environment));
         client.add(Trial.class.getName());
         client.add(JSON.writeValueAsString(plan));
         return readResults(processes.startToRead("client", client));

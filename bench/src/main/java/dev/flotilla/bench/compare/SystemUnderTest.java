@@ -1,8 +1,9 @@
 package dev.flotilla.bench.compare;
 
+import dev.flotilla.bench.compare.client.Trial;
 import dev.flotilla.bench.compare.client.Trial.Cell;
-import dev.flotilla.bench.compare.client.Trial.Work;
 import dev.flotilla.bench.compare.server.Starter;
+import dev.flotilla.bench.load.Mix;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -36,7 +37,7 @@ public record SystemUnderTest(
   List<Cell> cells(List<Integer> outstanding) {
     List<Cell> cells = new ArrayList<>();
     for (ClientType clientType : clientTypes) {
-      for (Work work : Work.values()) {
+      for (Mix work : Trial.WORKLOADS) {
         outstanding.forEach(count -> cells.add(new Cell(clientType.name(), work, count)));
       }
     }

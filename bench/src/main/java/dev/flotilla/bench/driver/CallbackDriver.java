@@ -29,18 +29,12 @@ public final class CallbackDriver implements Driver {
 
   private final Client client;
   private final ConcurrentLinkedQueue<Answered> answered = new ConcurrentLinkedQueue<>();
-  private final ConcurrentLinkedQueue<Runnable> scanEnds = new ConcurrentLinkedQueue<>();
   private final boolean[] outstanding;
   private volatile @Nullable Thread waiting;
 
   public CallbackDriver(int connections, Client client) {
     this.client = client;
     this.outstanding = new boolean[connections];
-  }
-
-  @Override
-  public int connections() {
-    return outstanding.length;
   }
 
   @Override
@@ -51,7 +45,7 @@ public final class CallbackDriver implements Driver {
     outstanding[connection] = true;
     client.call(
         connection,
-        operation instanceof LoadOperation.Scan scan ? withDeferredCallback(scan) : operation,
+        operation,
         answer -> {
           answered.add(new Answered(connection, operation, answer));
           Thread thread = waiting;
@@ -60,15 +54,6 @@ public final class CallbackDriver implements Driver {
             LockSupport.unpark(thread);
           }
         });
-  }
-
-  /** Defers a scan's callback to the polling thread, which owns the state that it changes. */
-  private LoadOperation withDeferredCallback(LoadOperation.Scan scan) {
-    return new LoadOperation.Scan(
-        scan.key(),
-        scan.limit(),
-        scan.cursor(),
-        cursor -> scanEnds.add(() -> scan.onEnd().accept(cursor)));
   }
 
   @Override
@@ -86,9 +71,6 @@ public final class CallbackDriver implements Driver {
       Answered next = answered.poll();
       if (next == null) {
         return;
-      }
-      while (next.operation instanceof LoadOperation.Scan && !scanEnds.isEmpty()) {
-        scanEnds.remove().run();
       }
       outstanding[next.connection] = false;
       listener.answered(next.connection, next.operation, next.answer);

@@ -8,15 +8,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group the Raft group that answered; 0 when the driver does not know
  * @param revision of the key, as read or as written; 0 when the driver does not know
+ * @param cursor where a scan goes on; null when there are no more keys, and for other operations
  * @param failure null when it succeeded
  */
-public record CheckedAnswer(int group, long revision, @Nullable OperationFailure failure) {
+public record CheckedAnswer(
+    int group, long revision, @Nullable String cursor, @Nullable OperationFailure failure) {
 
   /** A success without group or revision. */
-  public static final CheckedAnswer OK = new CheckedAnswer(0, 0, null);
+  public static final CheckedAnswer OK = succeeded(0, 0);
+
+  public static CheckedAnswer succeeded(int group, long revision) {
+    return new CheckedAnswer(group, revision, null, null);
+  }
+
+  /** A conditional write lost a race. */
+  public static CheckedAnswer conflict(String sample) {
+    return new CheckedAnswer(0, 0, null, OperationFailure.conflict(sample));
+  }
 
   public static CheckedAnswer failed(String code, OperationFailure.Effect effect, String sample) {
-    return new CheckedAnswer(0, 0, new OperationFailure(code, effect, sample));
+    return new CheckedAnswer(0, 0, null, new OperationFailure(code, effect, sample));
   }
 
   /** The answer differs from the expected one. */
@@ -28,7 +39,7 @@ public record CheckedAnswer(int group, long revision, @Nullable OperationFailure
   public static CheckedAnswer ofValue(
       LoadOperation.Get get, byte[] value, int group, long revision) {
     return get.expects(value)
-        ? new CheckedAnswer(group, revision, null)
+        ? succeeded(group, revision)
         : mismatch(new String(value, StandardCharsets.ISO_8859_1));
   }
 }

@@ -23,8 +23,6 @@ public interface Driver extends AutoCloseable {
     void answered(int connection, LoadOperation operation, CheckedAnswer answer);
   }
 
-  int connections();
-
   /**
    * Starts the operation, reconnecting if necessary.
    *

@@ -1,8 +1,6 @@
 package dev.flotilla.bench.driver;
 
 import java.util.Arrays;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One request to the database. Keys and values are bytes, as they are on the wire; callers must not
@@ -65,9 +63,6 @@ public sealed interface LoadOperation {
    * @param key the prefix of the keys to list
    * @param limit maximum number of keys
    * @param cursor where an earlier list ended; empty = from the beginning
-   * @param onEnd receives the next cursor, or null when there are no more keys; called by the
-   *     thread that polls, before the operation succeeds
    */
-  record Scan(byte[] key, int limit, String cursor, Consumer<@Nullable String> onEnd)
-      implements LoadOperation {}
+  record Scan(byte[] key, int limit, String cursor) implements LoadOperation {}
 }

@@ -37,7 +37,8 @@ public final class FanOut implements Measurement, AutoCloseable {
     this.watchers = watchers;
     this.writer = KVGrpc.newBlockingStub(channels.getFirst());
     for (ManagedChannel channel : channels) {
-      streams.add(WatchGrpc.newStub(channel).watch(new Events()));
+      // When a stream fails, awaitAll() times out and reports the missing events.
+      streams.add(WatchGrpc.newStub(channel).watch(new Responses<>(this::count, () -> {})));
     }
     WatchRequest create =
         WatchRequest.newBuilder()
@@ -77,20 +78,7 @@ public final class FanOut implements Measurement, AutoCloseable {
     streams.forEach(StreamObserver::onCompleted);
   }
 
-  private final class Events implements StreamObserver<WatchResponse> {
-    @Override
-    public void onNext(WatchResponse response) {
-      arrived.release(response.getCreated() ? 1 : response.getEventsCount());
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      // awaitAll() times out and reports the missing events.
-    }
-
-    @Override
-    public void onCompleted() {
-      // As above.
-    }
+  private void count(WatchResponse response) {
+    arrived.release(response.getCreated() ? 1 : response.getEventsCount());
   }
 }

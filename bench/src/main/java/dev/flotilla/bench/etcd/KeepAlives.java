@@ -10,6 +10,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +20,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Gatherers;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /** Measures lease renewals: renews many leases round-robin, with several requests in flight. */
@@ -29,15 +30,10 @@ public final class KeepAlives implements Measurement, AutoCloseable {
   private static final int TTL_SECONDS = 600;
   private static final int TIMEOUT_SECONDS = 30;
 
-  /**
-   * @param ttlSeconds 0 if the lease does not exist
-   */
-  private record Answer(long lease, long ttlSeconds) {}
-
   private final LeaseGrpc.LeaseFutureStub stub;
-  private final List<Long> leases = new ArrayList<>();
+  private final List<Long> leases;
   private final List<StreamObserver<LeaseKeepAliveRequest>> streams = new ArrayList<>();
-  private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+  private final BlockingQueue<LeaseKeepAliveResponse> answers = new LinkedBlockingQueue<>();
 
   /** Leases without a renewal in flight. Streams answer in any order. */
   private final Queue<Long> idle = new ArrayDeque<>();
@@ -50,18 +46,16 @@ public final class KeepAlives implements Measurement, AutoCloseable {
   public KeepAlives(List<ManagedChannel> channels, int count) throws InterruptedException {
     stub = LeaseGrpc.newFutureStub(channels.getFirst());
     LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();
-    while (leases.size() < count) {
-      List<Future<LeaseGrantResponse>> granted =
-          Stream.<Future<LeaseGrantResponse>>generate(() -> stub.leaseGrant(grant))
-              .limit(Math.min(IN_FLIGHT, count - leases.size()))
-              .toList();
-      for (Future<LeaseGrantResponse> lease : granted) {
-        leases.add(resultOf(lease).getID());
-      }
-    }
+    leases =
+        inBatches(Collections.nCopies(count, grant), stub::leaseGrant).stream()
+            .map(LeaseGrantResponse::getID)
+            .toList();
     idle.addAll(leases);
+    // An empty answer names no lease, so it fails the run.
+    Runnable onFailure = () -> answers.add(LeaseKeepAliveResponse.getDefaultInstance());
     for (ManagedChannel channel : channels) {
-      streams.add(LeaseGrpc.newStub(channel).leaseKeepAlive(new ResponseObserver()));
+      streams.add(
+          LeaseGrpc.newStub(channel).leaseKeepAlive(new Responses<>(answers::add, onFailure)));
     }
   }
 
@@ -79,53 +73,37 @@ public final class KeepAlives implements Measurement, AutoCloseable {
             .onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
         continue;
       }
-      Answer answer = answers.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      Long sent = answer == null ? null : sentNanos.remove(answer.lease);
-      if (answer == null || sent == null || answer.ttlSeconds == 0) {
-        throw new IllegalStateException("a lease was not renewed: " + answer);
+      LeaseKeepAliveResponse answer = answers.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      Long sent = answer == null ? null : sentNanos.remove(answer.getID());
+      if (answer == null || sent == null || answer.getTTL() == 0) {
+        throw new IllegalStateException(
+            "a lease was not renewed: " + (answer == null ? null : answer.getID()));
       }
-      idle.add(answer.lease);
+      idle.add(answer.getID());
       latencies.recordValue(System.nanoTime() - sent);
     }
     return latencies;
   }
 
-  private static <T> T resultOf(Future<T> future) throws InterruptedException {
-    try {
-      return future.get();
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e.getCause());
+  /** Makes one call per argument, {@link #IN_FLIGHT} at a time. */
+  private static <A, R> List<R> inBatches(List<A> arguments, Function<A, Future<R>> call)
+      throws InterruptedException {
+    List<R> results = new ArrayList<>();
+    for (List<A> batch : arguments.stream().gather(Gatherers.windowFixed(IN_FLIGHT)).toList()) {
+      for (Future<R> result : batch.stream().map(call).toList()) {
+        try {
+          results.add(result.get());
+        } catch (ExecutionException e) {
+          throw new IllegalStateException(e.getCause());
+        }
+      }
     }
+    return results;
   }
 
   @Override
   public void close() throws InterruptedException {
     streams.forEach(StreamObserver::onCompleted);
-    for (List<Long> some : leases.stream().gather(Gatherers.windowFixed(IN_FLIGHT)).toList()) {
-      var revoked =
-          some.stream()
-              .map(id -> stub.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()))
-              .toList();
-      for (Future<?> each : revoked) {
-        resultOf(each);
-      }
-    }
-  }
-
-  private final class ResponseObserver implements StreamObserver<LeaseKeepAliveResponse> {
-    @Override
-    public void onNext(LeaseKeepAliveResponse answer) {
-      answers.add(new Answer(answer.getID(), answer.getTTL()));
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      answers.add(new Answer(0, 0));
-    }
-
-    @Override
-    public void onCompleted() {
-      // Expected after close().
-    }
+    inBatches(leases, id -> stub.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
 }

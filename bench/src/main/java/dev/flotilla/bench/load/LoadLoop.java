@@ -45,30 +45,27 @@ final class LoadLoop implements Driver.Listener {
   private long startNanos;
 
   /**
+   * @param thread which of the plan's threads this is, from 0
    * @param nanoTime a monotonic clock in nanoseconds
    * @param stopped once true, no operation starts; those in flight finish
-   * @param pace of this loop alone
-   * @param offsetNanos when the first operation of an open loop is due; staggers loops that share a
-   *     rate
    */
   LoadLoop(
+      LoadPlan plan,
+      int thread,
       Driver driver,
-      OperationSource source,
       Stats stats,
       LongSupplier nanoTime,
-      BooleanSupplier stopped,
-      Pace pace,
-      double offsetNanos,
-      SplittableRandom random) {
+      BooleanSupplier stopped) {
     this.driver = driver;
-    this.source = source;
+    this.source = plan.source().create(thread, plan.threads());
     this.stats = stats;
     this.nanoTime = nanoTime;
     this.stopped = stopped;
-    this.pace = pace;
-    this.random = random;
-    this.sinceNanos = new long[driver.connections()];
-    this.nextDue = offsetNanos;
+    this.pace = plan.pace().share(plan.threads());
+    this.random = new SplittableRandom(plan.seed() + thread);
+    this.sinceNanos = new long[plan.connectionsOf(thread)];
+    // Staggers the loops that share a rate.
+    this.nextDue = pace.isOpen() ? thread * 1e9 / plan.pace().perSecond() : 0;
   }
 
   /**
@@ -138,7 +135,7 @@ final class LoadLoop implements Driver.Listener {
   public void answered(int connection, LoadOperation operation, CheckedAnswer answer) {
     OperationFailure failure = answer.failure();
     if (failure == null) {
-      LoadOperation more = source.succeeded(connection, answer.revision());
+      LoadOperation more = source.succeeded(connection, answer);
       if (more != null) {
         driver.submit(connection, more);
         return;

@@ -18,4 +18,10 @@ public record LoadPlan(
     Pace pace,
     long seed,
     long warmupNanos,
-    long measureNanos) {}
+    long measureNanos) {
+
+  /** The connections of one thread. The first threads get the remainder. */
+  int connectionsOf(int thread) {
+    return (connections + threads - 1 - thread) / threads;
+  }
+}

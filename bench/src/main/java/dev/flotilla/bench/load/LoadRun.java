@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -21,8 +20,10 @@ import java.util.function.LongSupplier;
 /**
  * Runs a plan: warm-up, then measurement. The load does not pause between the phases, so the first
  * measured second is in steady state.
+ *
+ * @param nanoTime a monotonic clock in nanoseconds
  */
-public final class LoadRun {
+public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
   private static final long TICK_NANOS = 1_000_000_000L;
   private static final int LOAD_CONNECTIONS = 128;
   private static final long LOAD_TIMEOUT_NANOS = 1_800 * TICK_NANOS;
@@ -50,17 +51,6 @@ public final class LoadRun {
    * @param stats of that interval
    */
   public record Tick(Phase phase, long elapsedNanos, long intervalNanos, Stats stats) {}
-
-  private final Consumer<Tick> listener;
-  private final LongSupplier nanoTime;
-
-  /**
-   * @param nanoTime a monotonic clock in nanoseconds
-   */
-  public LoadRun(Consumer<Tick> listener, LongSupplier nanoTime) {
-    this.listener = listener;
-    this.nanoTime = nanoTime;
-  }
 
   /**
    * Runs a source to its end, usually {@link OperationSource#everyKey}.
@@ -173,22 +163,9 @@ public final class LoadRun {
     }
 
     private void drive(LoadPlan plan, int thread, Stats own) {
-      int count = plan.threads();
-      Pace pace = plan.pace();
-      // The first threads get the remainder.
-      int connections = (plan.connections() + count - 1 - thread) / count;
-      try (Driver driver = plan.drivers().open(connections)) {
+      try (Driver driver = plan.drivers().open(plan.connectionsOf(thread))) {
         opened.countDown();
-        new LoadLoop(
-                driver,
-                plan.source().create(thread, count),
-                own,
-                nanoTime,
-                () -> stopped,
-                pace.share(count),
-                pace.isOpen() ? thread * 1e9 / pace.perSecond() : 0,
-                new SplittableRandom(plan.seed() + thread))
-            .run();
+        new LoadLoop(plan, thread, driver, own, nanoTime, () -> stopped).run();
         reconnects.addAndGet(driver.reconnects());
       } catch (IOException | RuntimeException e) {
         stopped = true; // stops the other loops too

@@ -1,5 +1,6 @@
 package dev.flotilla.bench.load;
 
+import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,8 +52,7 @@ final class MixedOperations implements OperationSource {
           new LoadOperation.Scan(
               data.prefix(),
               1 + random.nextInt(MAX_SCAN_KEYS),
-              scanStarts.get(random.nextInt(scanStarts.size())),
-              this::scanEnded);
+              scanStarts.get(random.nextInt(scanStarts.size())));
       case MODIFY -> {
         int key = chooseKey();
         modifying.put(connection, key);
@@ -67,7 +67,11 @@ final class MixedOperations implements OperationSource {
   }
 
   @Override
-  public @Nullable LoadOperation succeeded(int connection, long revision) {
+  public @Nullable LoadOperation succeeded(int connection, CheckedAnswer answer) {
+    String cursor = answer.cursor();
+    if (cursor != null) {
+      addScanStart(cursor);
+    }
     Integer inserted = inserting.remove(connection);
     if (inserted != null) {
       data.acknowledge(inserted);
@@ -75,7 +79,7 @@ final class MixedOperations implements OperationSource {
     Integer read = modifying.remove(connection);
     return read == null
         ? null
-        : new LoadOperation.SetIf(data.key(read), data.value(read, random), revision);
+        : new LoadOperation.SetIf(data.key(read), data.value(read, random), answer.revision());
   }
 
   @Override
@@ -87,10 +91,10 @@ final class MixedOperations implements OperationSource {
     }
   }
 
-  private void scanEnded(@Nullable String cursor) {
-    if (cursor != null && scanStarts.size() < MAX_SCAN_STARTS) {
+  private void addScanStart(String cursor) {
+    if (scanStarts.size() < MAX_SCAN_STARTS) {
       scanStarts.add(cursor);
-    } else if (cursor != null) {
+    } else {
       scanStarts.set(1 + random.nextInt(MAX_SCAN_STARTS - 1), cursor);
     }
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.bench.load;
 
+import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -28,10 +29,9 @@ public interface OperationSource {
   /**
    * The operation succeeded.
    *
-   * @param revision of the key; 0 when the driver does not know
    * @return the follow-up step, such as the write of a read-modify-write; null = none
    */
-  default @Nullable LoadOperation succeeded(int connection, long revision) {
+  default @Nullable LoadOperation succeeded(int connection, CheckedAnswer answer) {
     return null;
   }
 

@@ -18,11 +18,7 @@ public final class Stats {
   /** Further error codes are counted as OTHERS, to bound the map. */
   private static final int MAX_CODES = 64;
 
-  /**
-   * Failures with the same code.
-   *
-   * @param first the first such failure
-   */
+  /** Failures with the same code, and the first of them. */
   public record Failures(long count, OperationFailure first) {}
 
   private final Map<LoadOperation.Kind, Histogram> latencies =

@@ -9,14 +9,8 @@ import java.util.SplittableRandom;
  * 1996): a point under the curve {@code x^-0.99} is drawn, and rounded to a number if it lies in
  * that number's acceptance region.
  */
-final class Zipfian {
+record Zipfian(SplittableRandom random) {
   private static final double THETA = 0.99;
-
-  private final SplittableRandom random;
-
-  Zipfian(SplittableRandom random) {
-    this.random = random;
-  }
 
   /**
    * @param count how many numbers there are, 1 or more

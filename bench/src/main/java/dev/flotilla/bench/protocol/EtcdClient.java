@@ -4,8 +4,8 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import dev.flotilla.bench.driver.CallbackDriver;
 import dev.flotilla.bench.driver.CheckedAnswer;
+import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.driver.LoadOperation;
-import dev.flotilla.bench.driver.OperationFailure;
 import dev.flotilla.bench.driver.OperationFailure.Effect;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.Compare;
@@ -20,36 +20,38 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** Sends unary calls to etcd's KV service. Each connection has a fixed channel. */
-public final class EtcdClient implements CallbackDriver.Client {
-  private final List<ManagedChannel> channels;
-  private final long timeoutNanos;
+public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
+    implements CallbackDriver.Client {
 
   /**
-   * @param count channels, and so TCP connections
+   * @param separate whether each connection has a channel, and so a TCP connection, of its own
    */
-  public EtcdClient(InetSocketAddress server, int count, long timeoutNanos) {
-    this.timeoutNanos = timeoutNanos;
-    channels =
-        IntStream.range(0, count)
-            // Callbacks only enqueue, so they can run on the event loop.
-            .<ManagedChannel>mapToObj(
-                _ -> NettyChannelBuilder.forAddress(server).usePlaintext().directExecutor().build())
-            .toList();
+  public static Driver.Factory drivers(
+      InetSocketAddress server, boolean separate, Duration timeout) {
+    return count ->
+        new CallbackDriver(count, new EtcdClient(channels(server, separate ? count : 1), timeout));
+  }
+
+  /** Opens channels whose callbacks run on the event loop, and so must not block. */
+  public static List<ManagedChannel> channels(InetSocketAddress server, int count) {
+    return IntStream.range(0, count)
+        .<ManagedChannel>mapToObj(
+            _ -> NettyChannelBuilder.forAddress(server).usePlaintext().directExecutor().build())
+        .toList();
   }
 
   @Override
   public void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> answer) {
     KVGrpc.KVFutureStub stub =
-        KVGrpc.newFutureStub(channels.get(connection % channels.size()))
-            .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
+        KVGrpc.newFutureStub(channels.get(connection % channels.size())).withDeadlineAfter(timeout);
     ByteString key = ByteString.copyFrom(operation.key());
     switch (operation) {
       case LoadOperation.Set set ->
@@ -112,14 +114,14 @@ public final class EtcdClient implements CallbackDriver.Client {
   /** Every write makes a new revision of the store. */
   private static CheckedAnswer written(ResponseHeader header) {
     return header.getRevision() > 0
-        ? new CheckedAnswer(0, header.getRevision(), null)
+        ? CheckedAnswer.succeeded(0, header.getRevision())
         : CheckedAnswer.mismatch("an answer without a revision");
   }
 
   private static CheckedAnswer checkTransaction(TxnResponse answer) {
     return answer.getSucceeded()
         ? written(answer.getHeader())
-        : new CheckedAnswer(0, 0, OperationFailure.conflict("another revision"));
+        : CheckedAnswer.conflict("another revision");
   }
 
   private static CheckedAnswer check(LoadOperation.Get get, RangeResponse answer) {
@@ -135,9 +137,9 @@ public final class EtcdClient implements CallbackDriver.Client {
       return CheckedAnswer.mismatch(count + " keys");
     }
     // The cursor is the smallest key after the last one returned.
-    scan.onEnd()
-        .accept(answer.getMore() ? answer.getKvs(count - 1).getKey().toStringUtf8() + '\0' : null);
-    return CheckedAnswer.OK;
+    String cursor =
+        answer.getMore() ? answer.getKvs(count - 1).getKey().toStringUtf8() + '\0' : null;
+    return new CheckedAnswer(0, 0, cursor, null);
   }
 
   @Override

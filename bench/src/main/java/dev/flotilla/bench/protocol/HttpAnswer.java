@@ -78,6 +78,6 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
   }
 
   CheckedAnswer succeeded() {
-    return new CheckedAnswer(groupNumber(), revision(), null);
+    return CheckedAnswer.succeeded(groupNumber(), revision());
   }
 }

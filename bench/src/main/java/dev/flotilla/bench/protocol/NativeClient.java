@@ -1,10 +1,8 @@
 package dev.flotilla.bench.protocol;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.bench.driver.CallbackDriver;
 import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
-import dev.flotilla.bench.driver.OperationFailure;
 import dev.flotilla.bench.driver.OperationFailure.Effect;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -58,14 +56,13 @@ final class NativeClient implements CallbackDriver.Client {
       case KvAnswer.Written written -> {
         long before = operation instanceof LoadOperation.SetIf set ? set.revision() : 0;
         yield written.revision() > before
-            ? new CheckedAnswer(written.group(), written.revision(), null)
+            ? CheckedAnswer.succeeded(written.group(), written.revision())
             : CheckedAnswer.mismatch("revision " + written.revision() + " after " + before);
       }
       case KvAnswer.Found found when operation instanceof LoadOperation.Get get ->
-          CheckedAnswer.ofValue(get, bytes(found.value()), found.group(), found.revision());
+          CheckedAnswer.ofValue(get, found.value().toByteArray(), found.group(), found.revision());
       case KvAnswer.ConditionFailed failed ->
-          new CheckedAnswer(
-              0, 0, OperationFailure.conflict("the revision is " + failed.revision()));
+          CheckedAnswer.conflict("the revision is " + failed.revision());
       case KvAnswer.Failed failed ->
           CheckedAnswer.failed(
               failed.code().name(),
@@ -73,10 +70,6 @@ final class NativeClient implements CallbackDriver.Client {
               failed.message());
       default -> CheckedAnswer.mismatch(answer.toString());
     };
-  }
-
-  private static byte[] bytes(ByteString value) {
-    return value.toByteArray();
   }
 
   @Override

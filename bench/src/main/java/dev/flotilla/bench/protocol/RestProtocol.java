@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
-import dev.flotilla.bench.driver.OperationFailure;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +54,7 @@ public final class RestProtocol extends HttpProtocol {
       case LoadOperation.Set _ -> written(0, answer);
       case LoadOperation.SetIf set ->
           answer.status() == 412
-              ? new CheckedAnswer(0, 0, OperationFailure.conflict(answer.text()))
+              ? CheckedAnswer.conflict(answer.text())
               : written(set.revision(), answer);
       case LoadOperation.Get get ->
           switch (answer.status()) {
@@ -87,8 +86,7 @@ public final class RestProtocol extends HttpProtocol {
       String prefix = new String(scan.key(), UTF_8);
       if (page.keys().size() <= scan.limit()
           && page.keys().stream().allMatch(entry -> entry.key().startsWith(prefix))) {
-        scan.onEnd().accept(page.cursor());
-        return answer.succeeded();
+        return new CheckedAnswer(answer.groupNumber(), answer.revision(), page.cursor(), null);
       }
     } catch (JacksonException e) {
       // Invalid JSON counts as a mismatch.

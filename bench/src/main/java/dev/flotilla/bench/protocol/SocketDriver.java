@@ -70,11 +70,6 @@ public final class SocketDriver<M> implements Driver {
   }
 
   @Override
-  public int connections() {
-    return connections.size();
-  }
-
-  @Override
   public void submit(int connection, LoadOperation operation) {
     connections.get(connection).submit(operation);
   }

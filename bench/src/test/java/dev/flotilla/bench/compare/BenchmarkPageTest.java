@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Measured;
 import dev.flotilla.bench.compare.client.Trial.Settings;
-import dev.flotilla.bench.compare.client.Trial.Work;
+import dev.flotilla.bench.load.Mix;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,12 +123,12 @@ final class BenchmarkPageTest {
 
   private static Results results() {
     List<Results.Entry> entries = new ArrayList<>();
-    entries.add(entry(1, "flotilla", new Cell("form", Work.SET, 64), 100_000, 0));
-    entries.add(entry(2, "flotilla", new Cell("form", Work.SET, 64), 200_000, 0));
-    entries.add(entry(1, "etcd", new Cell("json", Work.SET, 64), 25_000, 3));
-    entries.add(entry(2, "etcd", new Cell("json", Work.SET, 64), 35_000, 4));
-    entries.add(entry(1, "etcd", new Cell("json", Work.SET, 1), 5_000, 0));
-    entries.add(entry(2, "etcd", new Cell("json", Work.SET, 1), 5_000, 0));
+    entries.add(entry(1, "flotilla", new Cell("form", Mix.SET, 64), 100_000, 0));
+    entries.add(entry(2, "flotilla", new Cell("form", Mix.SET, 64), 200_000, 0));
+    entries.add(entry(1, "etcd", new Cell("json", Mix.SET, 64), 25_000, 3));
+    entries.add(entry(2, "etcd", new Cell("json", Mix.SET, 64), 35_000, 4));
+    entries.add(entry(1, "etcd", new Cell("json", Mix.SET, 1), 5_000, 0));
+    entries.add(entry(2, "etcd", new Cell("json", Mix.SET, 1), 5_000, 0));
     return new Results(HEAD, entries);
   }
 

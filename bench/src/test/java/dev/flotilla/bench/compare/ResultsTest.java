@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Measured;
 import dev.flotilla.bench.compare.client.Trial.Settings;
-import dev.flotilla.bench.compare.client.Trial.Work;
+import dev.flotilla.bench.load.Mix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ResultsTest {
 
-  private static final Cell CELL = new Cell("form", Work.SET, 64);
+  private static final Cell CELL = new Cell("form", Mix.SET, 64);
   private static final Results.Head HEAD =
       new Results.Head(
           "2026-01-02",

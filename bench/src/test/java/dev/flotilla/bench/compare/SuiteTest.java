@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Settings;
-import dev.flotilla.bench.compare.client.Trial.Work;
 import dev.flotilla.bench.compare.server.BenchEnvironment;
 import dev.flotilla.bench.compare.server.Processes;
 import dev.flotilla.bench.compare.server.Starter;
 import dev.flotilla.bench.fake.InMemoryDrivers;
+import dev.flotilla.bench.load.Mix;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -58,7 +58,7 @@ final class SuiteTest {
             tuple(2, "a"));
     assertThat(
             Results.read(results)
-                .median("a", new Cell("only", Work.GET, 2), m -> m.operations())
+                .median("a", new Cell("only", Mix.GET, 2), m -> m.operations())
                 .orElseThrow())
         .isPositive();
     assertThat(servers).hasSize(4).noneMatch(Process::isAlive);
@@ -80,9 +80,7 @@ final class SuiteTest {
   }
 
   private Suite suite(Path work) {
-    BenchEnvironment environment =
-        new BenchEnvironment(
-            folder, Path.of(System.getProperty("java.home")), "64m", "64m", 28_080);
+    BenchEnvironment environment = new BenchEnvironment(folder, 28_080);
     return new Suite(environment, work, SHORT, List.of(2), new PrintWriter(told));
   }
 

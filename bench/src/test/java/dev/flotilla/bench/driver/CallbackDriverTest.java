@@ -24,9 +24,6 @@ final class CallbackDriverTest implements Driver.Listener {
             @Override
             public void call(
                 int connection, LoadOperation operation, Consumer<CheckedAnswer> answer) {
-              if (operation instanceof LoadOperation.Scan scan) {
-                scan.onEnd().accept("next");
-              }
               open.add(answer);
             }
 
@@ -82,12 +79,10 @@ final class CallbackDriverTest implements Driver.Listener {
 
   @Test
   void theEndOfAScanIsDeliveredByThePollOnly() {
-    driver.submit(0, new LoadOperation.Scan(SET.key(), 1, "", end -> delivered.add("at " + end)));
-    open.getFirst().accept(CheckedAnswer.OK);
+    driver.submit(0, new LoadOperation.Scan(SET.key(), 1, ""));
+    open.getFirst().accept(new CheckedAnswer(0, 0, "next", null));
     assertThat(delivered).isEmpty();
-
-    driver.poll(LONG_NANOS, this);
-
-    assertThat(delivered).containsExactly("at next", "0 ok");
+    driver.poll(LONG_NANOS, (_, _, answer) -> delivered.add("at " + answer.cursor()));
+    assertThat(delivered).containsExactly("at next");
   }
 }

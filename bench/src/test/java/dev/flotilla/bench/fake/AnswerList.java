@@ -15,6 +15,7 @@ public final class AnswerList implements Driver.Listener {
 
   public final List<Integer> succeeded = new ArrayList<>();
   public final List<Integer> groups = new ArrayList<>();
+  public final List<String> cursors = new ArrayList<>();
   public final List<OperationFailure> failed = new ArrayList<>();
 
   @Override
@@ -22,6 +23,7 @@ public final class AnswerList implements Driver.Listener {
     if (answer.failure() == null) {
       succeeded.add(connection);
       groups.add(answer.group());
+      cursors.add(answer.cursor());
     } else {
       failed.add(answer.failure());
     }

@@ -39,11 +39,6 @@ class LoadLoopTest {
     }
 
     @Override
-    public int connections() {
-      return connections;
-    }
-
-    @Override
     public void submit(int connection, LoadOperation operation) {
       long answerAt = now + MILLIS;
       boolean stalled = answerAt >= stallFrom && answerAt < stallTo;
@@ -61,7 +56,7 @@ class LoadLoopTest {
       now = Math.max(now, next.answerAt());
       while (next != null && next.answerAt() <= now) {
         asked.remove();
-        listener.answered(next.connection(), next.operation(), new CheckedAnswer(1, 1, null));
+        listener.answered(next.connection(), next.operation(), CheckedAnswer.succeeded(1, 1));
         next = asked.peek();
       }
     }
@@ -70,20 +65,11 @@ class LoadLoopTest {
     public void close() {}
   }
 
-  private Histogram run(Driver driver, Pace pace, long lengthNanos) throws IOException {
-    OperationSource sets =
-        OperationSource.mixed(Mix.SET, Distribution.UNIFORM, new Dataset("k", 10, 8), 1)
-            .create(0, 1);
-    new LoadLoop(
-            driver,
-            sets,
-            stats,
-            () -> now,
-            () -> now - began >= lengthNanos,
-            pace,
-            0,
-            new SplittableRandom(1))
-        .run();
+  private Histogram run(StallingDriver driver, Pace pace, long lengthNanos) throws IOException {
+    OperationSource.Factory sets =
+        OperationSource.mixed(Mix.SET, Distribution.UNIFORM, new Dataset("k", 10, 8), 1);
+    LoadPlan plan = new LoadPlan(_ -> driver, driver.connections, 1, sets, pace, 1, 0, lengthNanos);
+    new LoadLoop(plan, 0, driver, stats, () -> now, () -> now - began >= lengthNanos).run();
     return stats.latencies();
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -26,9 +27,9 @@ class MixedOperationsTest {
   /** Carries an operation out, with what follows it, and returns the last. */
   private static LoadOperation finish(OperationSource workload, LoadOperation first) {
     LoadOperation last = first;
-    for (LoadOperation more = workload.succeeded(0, 5);
+    for (LoadOperation more = workload.succeeded(0, CheckedAnswer.succeeded(0, 5));
         more != null;
-        more = workload.succeeded(0, 6)) {
+        more = workload.succeeded(0, CheckedAnswer.succeeded(0, 6))) {
       last = more;
     }
     return last;
@@ -77,7 +78,7 @@ class MixedOperationsTest {
         assertThat(there).contains(key);
         readOfInserted += Integer.parseInt(key.substring(2)) >= KEYS ? 1 : 0;
       }
-      workload.succeeded(0, 1);
+      workload.succeeded(0, CheckedAnswer.succeeded(0, 1));
     }
     assertThat(there.size()).isBetween(1_800, 2_200);
     assertThat(readOfInserted).isGreaterThan(5_000);
@@ -90,7 +91,7 @@ class MixedOperationsTest {
     workload.failed(0, insert);
     assertThat(data.readableCount()).isEqualTo(KEYS);
     assertThat(nextInsert(workload).key()).isEqualTo(insert.key());
-    workload.succeeded(0, 1);
+    workload.succeeded(0, CheckedAnswer.succeeded(0, 1));
     assertThat(data.readableCount()).isEqualTo(KEYS + 1);
   }
 
@@ -105,7 +106,7 @@ class MixedOperationsTest {
   private static LoadOperation nextInsert(OperationSource workload) {
     LoadOperation next = workload.next(0);
     while (!(next instanceof LoadOperation.Set)) {
-      workload.succeeded(0, 1);
+      workload.succeeded(0, CheckedAnswer.succeeded(0, 1));
       next = workload.next(0);
     }
     return next;
@@ -116,12 +117,12 @@ class MixedOperationsTest {
     OperationSource workload = workload(Mix.F);
     for (int i = 0; i < 100; i++) {
       LoadOperation read = workload.next(3);
-      LoadOperation write = workload.succeeded(3, 77);
+      LoadOperation write = workload.succeeded(3, CheckedAnswer.succeeded(0, 77));
       if (write != null) {
         LoadOperation.SetIf set = (LoadOperation.SetIf) write;
         assertThat(set.key()).isEqualTo(read.key());
         assertThat(set.revision()).isEqualTo(77);
-        assertThat(workload.succeeded(3, 78)).isNull();
+        assertThat(workload.succeeded(3, CheckedAnswer.succeeded(0, 78))).isNull();
       }
     }
   }
@@ -133,7 +134,7 @@ class MixedOperationsTest {
     for (int i = 0; i < 2_000; i++) {
       workload.failed(0, workload.next(0));
       workload.next(0);
-      writes += workload.succeeded(0, 1) == null ? 0 : 1;
+      writes += workload.succeeded(0, CheckedAnswer.succeeded(0, 1)) == null ? 0 : 1;
     }
     // Were the failed ones remembered, three quarters of the reads would be followed by a write.
     assertThat(writes / 2_000.0).isCloseTo(0.5, within(0.05));
@@ -146,13 +147,14 @@ class MixedOperationsTest {
     int ends = 0;
     for (int i = 0; i < 2_000; i++) {
       LoadOperation next = workload.next(0);
+      String cursor = null;
       if (next instanceof LoadOperation.Scan scan) {
         assertThat(scan.limit()).isBetween(1, MixedOperations.MAX_SCAN_KEYS);
         assertThat(new String(scan.key(), US_ASCII)).isEqualTo("k-");
         started.add(scan.cursor());
-        scan.onEnd().accept(i % 7 == 0 ? null : "c" + ends++);
+        cursor = i % 7 == 0 ? null : "c" + ends++;
       }
-      workload.succeeded(0, 1);
+      workload.succeeded(0, new CheckedAnswer(0, 1, cursor, null));
     }
     assertThat(started).contains("").hasSizeGreaterThan(500);
   }

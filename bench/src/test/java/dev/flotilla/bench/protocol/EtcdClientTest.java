@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.bench.driver.CallbackDriver;
+import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.fake.AnswerList;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
@@ -25,7 +25,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +80,7 @@ final class EtcdClientTest {
 
   @Test
   void whatWasPutIsRead() throws IOException {
-    try (CallbackDriver driver = driver(2, 1)) {
+    try (Driver driver = driver(2, 1)) {
       driver.submit(0, new LoadOperation.Set(bytes("k"), bytes("v")));
       answers.await(driver, 1);
       driver.submit(1, new LoadOperation.Get(bytes("k"), bytes("v"), 1));
@@ -92,7 +92,7 @@ final class EtcdClientTest {
 
   @Test
   void anotherValueOrNoneIsWrong() throws IOException {
-    try (CallbackDriver driver = driver(3, 1)) {
+    try (Driver driver = driver(3, 1)) {
       driver.submit(0, new LoadOperation.Set(bytes("k"), bytes("v")));
       answers.await(driver, 1);
       driver.submit(1, new LoadOperation.Get(bytes("k"), bytes("w"), 1));
@@ -104,7 +104,7 @@ final class EtcdClientTest {
 
   @Test
   void aConditionalWriteNeedsTheRevisionThatWasRead() throws IOException {
-    try (CallbackDriver driver = driver(2, 1)) {
+    try (Driver driver = driver(2, 1)) {
       driver.submit(0, new LoadOperation.SetIf(bytes("k"), bytes("v"), FakeEtcd.REVISION));
       answers.await(driver, 1);
       driver.submit(1, new LoadOperation.SetIf(bytes("k"), bytes("v"), 1));
@@ -116,20 +116,19 @@ final class EtcdClientTest {
 
   @Test
   void aScanSaysWhereTheNextOneBegins() throws IOException {
-    List<String> ends = new ArrayList<>();
-    try (CallbackDriver driver = driver(1, 1)) {
-      driver.submit(0, new LoadOperation.Scan(bytes("list-"), 2, "", ends::add));
+    try (Driver driver = driver(1, 1)) {
+      driver.submit(0, new LoadOperation.Scan(bytes("list-"), 2, ""));
       answers.await(driver, 1);
-      driver.submit(0, new LoadOperation.Scan(bytes("list-"), 9, ends.getFirst(), ends::add));
+      driver.submit(0, new LoadOperation.Scan(bytes("list-"), 9, answers.cursors.getFirst()));
       answers.await(driver, 2);
     }
     assertThat(answers.failed).isEmpty();
-    assertThat(ends).containsExactly("list-2\0", null);
+    assertThat(answers.cursors).containsExactly("list-2\0", null);
   }
 
   @Test
   void anErrorIsAFailureByItsName() throws IOException {
-    try (CallbackDriver driver = driver(1, 1)) {
+    try (Driver driver = driver(1, 1)) {
       driver.submit(0, new LoadOperation.Set(bytes("refused"), bytes("v")));
       answers.await(driver, 1);
     }
@@ -147,7 +146,7 @@ final class EtcdClientTest {
 
   private void askOnEachConnection(int count, int channels) throws IOException {
     AnswerList here = new AnswerList();
-    try (CallbackDriver driver = driver(count, channels)) {
+    try (Driver driver = driver(count, channels)) {
       for (int connection = 0; connection < count; connection++) {
         driver.submit(connection, new LoadOperation.Set(bytes("k"), bytes("v")));
       }
@@ -156,11 +155,10 @@ final class EtcdClientTest {
     assertThat(here.succeeded).hasSize(count);
   }
 
-  private CallbackDriver driver(int count, int channels) {
+  private Driver driver(int count, int channels) throws IOException {
     InetSocketAddress address =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort());
-    return new CallbackDriver(
-        count, new EtcdClient(address, channels, TimeUnit.SECONDS.toNanos(10)));
+    return EtcdClient.drivers(address, channels > 1, Duration.ofSeconds(10)).open(count);
   }
 
   private static byte[] bytes(String text) {

@@ -3,6 +3,7 @@ package dev.flotilla.bench.protocol;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.driver.OperationFailure;
 import dev.flotilla.bench.driver.OperationFailure.Effect;
@@ -28,11 +29,16 @@ class HttpProtocolsTest {
     return text.getBytes(UTF_8);
   }
 
-  private static @Nullable OperationFailure check(
+  private @Nullable OperationFailure check(
       HttpProtocol protocol, LoadOperation operation, int status, long revision, String body) {
     Map<String, String> headers =
         Map.of("X-Flotilla-Group", "g2", "X-Flotilla-Revision", Long.toString(revision));
-    return protocol.check(operation, new HttpAnswer(status, headers::get, bytes(body))).failure();
+    CheckedAnswer answer =
+        protocol.check(operation, new HttpAnswer(status, headers::get, bytes(body)));
+    if (operation instanceof LoadOperation.Scan && answer.failure() == null) {
+      ends.add(answer.cursor());
+    }
+    return answer.failure();
   }
 
   private static String sent(HttpProtocol protocol, LoadOperation operation) {
@@ -46,7 +52,7 @@ class HttpProtocolsTest {
   }
 
   private LoadOperation.Scan scan(int limit, String cursor) {
-    return new LoadOperation.Scan(bytes("k-"), limit, cursor, ends::add);
+    return new LoadOperation.Scan(bytes("k-"), limit, cursor);
   }
 
   @Test

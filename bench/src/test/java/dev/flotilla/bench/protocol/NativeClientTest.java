@@ -54,7 +54,7 @@ class NativeClientTest {
   @Test
   void aWriteRaisesTheRevision() {
     assertThat(check(SET, new KvAnswer.Written(2, 1, 7, false)))
-        .isEqualTo(new CheckedAnswer(2, 7, null));
+        .isEqualTo(CheckedAnswer.succeeded(2, 7));
     assertThat(code(check(SET_IF, new KvAnswer.Written(2, 1, 6, true)))).isEmpty();
     assertThat(code(check(SET_IF, new KvAnswer.Written(2, 1, 5, true)))).isEqualTo("MISMATCH");
     assertThat(code(check(SET_IF, new KvAnswer.ConditionFailed(2, 1, 9)))).isEqualTo("CONFLICT");
@@ -64,7 +64,7 @@ class NativeClientTest {
 
   @Test
   void aReadFindsTheValueOfItsKey() {
-    assertThat(check(GET, found("0012"))).isEqualTo(new CheckedAnswer(2, 7, null));
+    assertThat(check(GET, found("0012"))).isEqualTo(CheckedAnswer.succeeded(2, 7));
     assertThat(code(check(GET, found("0112")))).isEqualTo("MISMATCH");
     assertThat(code(check(GET, found("00123")))).isEqualTo("MISMATCH");
     assertThat(code(check(GET, new KvAnswer.Absent(2, 1)))).isEqualTo("MISMATCH");

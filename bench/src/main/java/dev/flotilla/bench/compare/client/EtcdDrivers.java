@@ -1,10 +1,8 @@
 package dev.flotilla.bench.compare.client;
 
-import dev.flotilla.bench.driver.CallbackDriver;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.protocol.EtcdClient;
 import dev.flotilla.bench.protocol.EtcdJsonProtocol;
-import dev.flotilla.bench.protocol.SocketDriver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -13,7 +11,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -33,19 +30,15 @@ public final class EtcdDrivers implements SystemDrivers {
   /** One keep-alive connection to the JSON gateway per concurrent operation. */
   public static final String JSON = "json";
 
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
-
   @Override
   public Driver.Factory factory(String clientType, String cluster, List<String> servers)
       throws IOException {
     String leader = leader(servers);
     InetSocketAddress address = SystemDrivers.address(leader);
     return switch (clientType) {
-      case SHARED -> count -> new CallbackDriver(count, new EtcdClient(address, 1, TIMEOUT_NANOS));
-      case SEPARATE ->
-          count -> new CallbackDriver(count, new EtcdClient(address, count, TIMEOUT_NANOS));
-      case JSON ->
-          count -> new SocketDriver<>(address, count, new EtcdJsonProtocol(leader), TIMEOUT_NANOS);
+      case SHARED -> EtcdClient.drivers(address, false, TIMEOUT);
+      case SEPARATE -> EtcdClient.drivers(address, true, TIMEOUT);
+      case JSON -> new EtcdJsonProtocol(leader).drivers(address, TIMEOUT);
       default -> throw new IllegalArgumentException("etcd has no client type " + clientType);
     };
   }

@@ -3,9 +3,7 @@ package dev.flotilla.bench.compare.client;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.protocol.FormProtocol;
 import dev.flotilla.bench.protocol.NativeDrivers;
-import dev.flotilla.bench.protocol.SocketDriver;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +20,6 @@ public final class FlotillaDrivers implements SystemDrivers {
   /** Form posts to the balancer, a keep-alive connection per concurrent operation. */
   public static final String FORM = "form";
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int EVENT_LOOPS = 1;
 
   // Cached by client type, because their event loops run until the process exits.
@@ -33,12 +30,7 @@ public final class FlotillaDrivers implements SystemDrivers {
       throws IOException {
     if (clientType.equals(FORM)) {
       String balancer = servers.getFirst();
-      return connections ->
-          new SocketDriver<>(
-              SystemDrivers.address(balancer),
-              connections,
-              new FormProtocol(balancer),
-              TIMEOUT.toNanos());
+      return new FormProtocol(balancer).drivers(SystemDrivers.address(balancer), TIMEOUT);
     }
     NativeDrivers known = streams.get(clientType);
     if (known == null) {

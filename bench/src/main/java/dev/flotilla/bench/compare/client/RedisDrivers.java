@@ -7,7 +7,6 @@ import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.driver.OperationFailure.Effect;
 import dev.flotilla.bench.protocol.Protocol;
-import dev.flotilla.bench.protocol.SocketDriver;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -20,7 +19,6 @@ import io.netty.handler.codec.redis.RedisDecoder;
 import io.netty.handler.codec.redis.RedisMessage;
 import io.netty.handler.codec.redis.SimpleStringRedisMessage;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** One connection per concurrent operation, like redis-benchmark. */
 public final class RedisDrivers implements SystemDrivers {
@@ -29,12 +27,7 @@ public final class RedisDrivers implements SystemDrivers {
 
   @Override
   public Driver.Factory factory(String clientType, String cluster, List<String> servers) {
-    return connections ->
-        new SocketDriver<>(
-            SystemDrivers.address(servers.getFirst()),
-            connections,
-            new Resp(),
-            TimeUnit.SECONDS.toNanos(10));
+    return new Resp().drivers(SystemDrivers.address(servers.getFirst()), TIMEOUT);
   }
 
   /** SET and GET in RESP 2. */

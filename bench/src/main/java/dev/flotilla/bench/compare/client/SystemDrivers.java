@@ -3,6 +3,7 @@ package dev.flotilla.bench.compare.client;
 import dev.flotilla.bench.driver.Driver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -10,6 +11,8 @@ import java.util.List;
  * client process loads them by name, because the libraries of some systems conflict.
  */
 public interface SystemDrivers {
+  /** Per operation. */
+  Duration TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * @param clientType a client type listed in {@code Systems}

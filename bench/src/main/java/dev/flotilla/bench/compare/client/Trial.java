@@ -36,11 +36,8 @@ public final class Trial {
   private static final int THREADS = 1;
   private static final long SEED = 1;
 
-  /** The operation that a cell repeats. */
-  public enum Work {
-    SET,
-    GET
-  }
+  /** The workloads that every system is measured with. */
+  public static final List<Mix> WORKLOADS = List.of(Mix.SET, Mix.GET);
 
   /**
    * One benchmark case.
@@ -48,7 +45,7 @@ public final class Trial {
    * @param shape the client type, as {@link SystemDrivers} names it
    * @param outstanding operations in flight
    */
-  public record Cell(String shape, Work work, int outstanding) {}
+  public record Cell(String shape, Mix work, int outstanding) {}
 
   /**
    * The settings of a run. Times in seconds.
@@ -118,16 +115,10 @@ public final class Trial {
     Plan plan = json.readValue(arguments[0], Plan.class);
     SystemDrivers drivers =
         (SystemDrivers) Class.forName(plan.drivers()).getConstructor().newInstance();
-    new Trial(
-            clientType -> drivers.factory(clientType, plan.cluster(), plan.servers()),
-            plan.settings(),
-            plan.pids())
-        .run(
-            plan.cells(),
-            measured -> {
-              System.out.println(json.writeValueAsString(measured));
-              System.out.flush();
-            });
+    DriverFactories factories = type -> drivers.factory(type, plan.cluster(), plan.servers());
+    new Trial(factories, plan.settings(), plan.pids())
+        .run(plan.cells(), measured -> System.out.println(json.writeValueAsString(measured)));
+    System.out.flush();
     // Some client libraries leave non-daemon threads running, which would keep the JVM alive.
     System.exit(0);
   }
@@ -156,15 +147,12 @@ public final class Trial {
     LoadRun run = new LoadRun(_ -> {}, System::nanoTime);
     run.load(
         factories.factory(clientTypes.getFirst()), THREADS, OperationSource.everyKey(data, SEED));
-    for (Work work : Work.values()) {
+    for (Mix work : WORKLOADS) {
       double totalSeconds =
-          work == Work.SET ? settings.writesFirstSeconds() : settings.readsFirstSeconds();
+          work == Mix.SET ? settings.writesFirstSeconds() : settings.readsFirstSeconds();
       for (String clientType : clientTypes) {
-        run.run(
-            plan(
-                new Cell(clientType, work, WARMUP_OUTSTANDING),
-                0,
-                totalSeconds / clientTypes.size()));
+        Cell cell = new Cell(clientType, work, WARMUP_OUTSTANDING);
+        run.run(plan(cell, 0, totalSeconds / clientTypes.size()));
       }
     }
     for (Cell cell : cells) {
@@ -237,12 +225,11 @@ public final class Trial {
   }
 
   private LoadPlan plan(Cell cell, double warmupSeconds, double seconds) throws IOException {
-    Mix mix = cell.work() == Work.SET ? Mix.SET : Mix.GET;
     return new LoadPlan(
         factories.factory(cell.shape()),
         cell.outstanding(),
         THREADS,
-        OperationSource.mixed(mix, Distribution.UNIFORM, data, SEED),
+        OperationSource.mixed(cell.work(), Distribution.UNIFORM, data, SEED),
         Pace.CLOSED,
         SEED,
         (long) (warmupSeconds * 1e9),

@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -14,14 +13,17 @@ import java.util.stream.Stream;
  * Paths, ports and JVM options for a comparison on this machine.
  *
  * @param root of Flotilla's sources
- * @param javaHome of the JDK that runs every JVM
- * @param serverHeap of each server's JVM, as in {@code -Xmx}
- * @param clientHeap of the client's JVM
  * @param basePort other systems and Flotilla's HTTP use ports from {@code basePort + 100};
  *     Flotilla's gRPC ports start at {@code basePort - 779}
  */
-public record BenchEnvironment(
-    Path root, Path javaHome, String serverHeap, String clientHeap, int basePort) {
+public record BenchEnvironment(Path root, int basePort) {
+  /** Of each server's JVM, as in {@code -Xmx}. */
+  public static final String SERVER_HEAP = "512m";
+
+  /** The JDK that runs every JVM. */
+  static final Path JAVA_HOME = Path.of(System.getProperty("java.home", ""));
+
+  private static final String CLIENT_HEAP = "1g";
 
   /** JVM options required by the various versions of Netty, protobuf and RocksDB. */
   private static final List<String> ACCESS =
@@ -41,27 +43,20 @@ public record BenchEnvironment(
    * throughput than the serial and parallel collectors.
    */
   public List<String> serverJvm(String classPath) {
-    List<String> command = new ArrayList<>(jvm(serverHeap, "-XX:+UseG1GC", classPath));
-    command.add(1, "-XX:+UseTransparentHugePages");
-    return command;
-  }
-
-  /** Gives other servers the same environment that Flotilla's start script sets. */
-  public Map<String, String> serverEnvironment() {
-    return Map.of("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
+    return jvm(SERVER_HEAP, classPath, "-XX:+UseTransparentHugePages", "-XX:+UseG1GC");
   }
 
   /** The JVM command for clients. Uses the serial collector, as the servers share the cores. */
   public List<String> clientJvm(String classPath) {
-    return jvm(clientHeap, "-XX:+UseSerialGC", classPath);
+    return jvm(CLIENT_HEAP, classPath, "-XX:+UseSerialGC");
   }
 
-  private List<String> jvm(String heap, String collector, String classPath) {
-    List<String> command = new ArrayList<>();
-    command.add(javaHome.resolve("bin/java").toString());
-    command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, collector));
+  /** A list that the caller completes with the main class and its arguments. */
+  private static List<String> jvm(String heap, String classPath, String... options) {
+    List<String> command = new ArrayList<>(List.of(JAVA_HOME.resolve("bin/java").toString()));
+    command.addAll(List.of(options));
     command.addAll(ACCESS);
-    command.addAll(List.of("-cp", classPath));
+    command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, "-cp", classPath));
     return command;
   }
 

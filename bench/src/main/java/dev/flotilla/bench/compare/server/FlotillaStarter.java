@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * Starts Flotilla with {@code flotilla up --processes}: three node processes per group and one
  * balancer. The balancer's address comes first in the result.
  */
-public final class FlotillaStarter implements Starter {
+public record FlotillaStarter(int groups) implements Starter {
 
   private static final int PORTS = 300;
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -22,12 +22,6 @@ public final class FlotillaStarter implements Starter {
   // The supervisor prints this once every group has a leader. A client that connects earlier may
   // not discover all groups.
   private static final String READY = "\"ready\":true";
-
-  private final int groups;
-
-  public FlotillaStarter(int groups) {
-    this.groups = groups;
-  }
 
   @Override
   public String version(BenchEnvironment environment) throws IOException, InterruptedException {
@@ -52,9 +46,9 @@ public final class FlotillaStarter implements Starter {
             "--data-dir=" + data,
             "--output=json");
     // The same heap as the other JVM systems; the script's default is smaller.
-    String heap = "-Xms" + environment.serverHeap() + " -Xmx" + environment.serverHeap();
+    String heap = "-Xms%1$s -Xmx%1$s".formatted(BenchEnvironment.SERVER_HEAP);
     Map<String, String> variables =
-        Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", environment.javaHome().toString());
+        Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", BenchEnvironment.JAVA_HOME.toString());
     Process supervisor = processes.start(NAME, command, variables);
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < TIMEOUT_NANOS

@@ -3,11 +3,16 @@ package dev.flotilla.bench.compare.server;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Starts servers that are configured only by command-line arguments. */
 public abstract sealed class PlainServers implements Starter {
+  /** The same environment that Flotilla's start script sets. */
+  private static final Map<String, String> VARIABLES =
+      Map.of("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
+
   private final int count;
   private final int portOffset;
 
@@ -37,7 +42,7 @@ public abstract sealed class PlainServers implements Starter {
     for (int i = 0; i < count; i++) {
       String directory = processes.directory().resolve("n" + i).toString();
       List<String> command = command(environment, i, directory, addresses);
-      pids.add(processes.start("n" + i, command, environment.serverEnvironment()).pid());
+      pids.add(processes.start("n" + i, command, VARIABLES).pid());
     }
     return new Servers("", addresses, pids);
   }
@@ -160,7 +165,7 @@ public abstract sealed class PlainServers implements Starter {
     List<String> command(
         BenchEnvironment environment, int number, String directory, List<String> addresses)
         throws IOException {
-      List<String> command = new ArrayList<>(environment.serverJvm(environment.classPathOf(name)));
+      List<String> command = environment.serverJvm(environment.classPathOf(name));
       command.addAll(List.of(mainClass, directory, Integer.toString(number)));
       command.addAll(addresses);
       return command;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.compare.client.Trial.Measured;
 import dev.flotilla.bench.compare.client.Trial.Settings;
-import dev.flotilla.bench.compare.client.Trial.Work;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.fake.InMemoryDrivers;
+import dev.flotilla.bench.load.Mix;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,10 +39,10 @@ final class TrialTest {
   void everyCellIsMeasuredInItsOrderOnceTheSystemAnswers() throws Exception {
     List<Cell> cells =
         List.of(
-            new Cell("a", Work.SET, 4),
-            new Cell("a", Work.GET, 4),
-            new Cell("b", Work.GET, 2),
-            new Cell("b", Work.SET, 1));
+            new Cell("a", Mix.SET, 4),
+            new Cell("a", Mix.GET, 4),
+            new Cell("b", Mix.GET, 2),
+            new Cell("b", Mix.SET, 1));
     List<Measured> results = new ArrayList<>();
     new Trial(this::drivers, SHORT, List.of(ProcessHandle.current().pid()))
         .run(cells, results::add);

@@ -78,7 +78,7 @@ final class ProcessesTest {
 
   @Test
   void aSystemThatIsNotBuiltIsMissingWithAWord() {
-    BenchEnvironment environment = new BenchEnvironment(folder, folder, "512m", "1g", 28_080);
+    BenchEnvironment environment = new BenchEnvironment(folder, 28_080);
     Starter system = new PlainServers.Java("ratis", "Main", "ratis-server", 0);
     assertThatThrownBy(() -> system.version(environment))
         .hasMessageContaining("bench/compare/ratis is not built");
@@ -89,7 +89,7 @@ final class ProcessesTest {
     Path jars = Files.createDirectories(folder.resolve("bench/compare/ratis/target/lib"));
     Files.writeString(jars.resolve("ratis-server-api-9.9.jar"), "");
     Files.writeString(jars.resolve("ratis-server-3.2.2.jar"), "");
-    BenchEnvironment environment = new BenchEnvironment(folder, folder, "512m", "1g", 28_080);
+    BenchEnvironment environment = new BenchEnvironment(folder, 28_080);
     assertThat(environment.versionOf("ratis", "ratis-server")).isEqualTo("3.2.2");
   }
 }
