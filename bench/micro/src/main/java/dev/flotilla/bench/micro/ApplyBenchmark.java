@@ -7,12 +7,14 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -43,7 +45,7 @@ public class ApplyBenchmark extends MicroBenchmark {
   @Param("100000")
   int keys;
 
-  private ScratchFolder folder;
+  private Path folder;
   private RocksDbResources resources;
   private ExecutorService flushExecutor;
   private KvStateMachine machine;
@@ -52,12 +54,12 @@ public class ApplyBenchmark extends MicroBenchmark {
 
   @Setup
   public void open() throws IOException {
-    folder = ScratchFolder.create();
+    folder = Files.createTempDirectory("flotilla-micro-");
     resources = new RocksDbResources();
     flushExecutor = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
     KvEngine store =
         switch (engine) {
-          case ROCKSDB -> new RocksDbEngine(folder.path(), "state", resources);
+          case ROCKSDB -> new RocksDbEngine(folder, "state", resources);
           case MEMORY -> new InMemoryEngine(new DiscardingDisk(), "state");
         };
     machine =
@@ -69,7 +71,7 @@ public class ApplyBenchmark extends MicroBenchmark {
                 KvStateMachine.SCANNED_PREFIX),
             new KvOptions(1, List.of(new SlotRange(0, Slots.COUNT))));
     apply(List.of(machine.wake().orElseThrow().command()));
-    commands = new SetCommands(COMMANDS, BATCH, keys, new SplittableRandom(7));
+    commands = new SetCommands(COMMANDS, keys);
     for (int i = 0; i < COMMANDS; i += BATCH) {
       apply(commands.nextBatch());
     }
@@ -80,7 +82,7 @@ public class ApplyBenchmark extends MicroBenchmark {
     machine.close();
     flushExecutor.close();
     resources.close();
-    folder.close();
+    FileTree.delete(folder);
   }
 
   @Benchmark

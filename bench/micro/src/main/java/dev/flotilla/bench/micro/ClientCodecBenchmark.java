@@ -12,9 +12,7 @@ import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.raft.request.CommandFrame;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
 import org.openjdk.jmh.annotations.Benchmark;
 
 /** Measures encoding and decoding of client requests, commands, entry payloads and replies. */
@@ -24,7 +22,7 @@ public class ClientCodecBenchmark extends MicroBenchmark {
   private final ByteString key = ByteString.copyFrom(SetCommands.key(4711));
   private final ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
   private final ByteString result = ByteString.copyFrom(new byte[RESULT_BYTES]);
-  private final List<ByteString> commands = new ArrayList<>();
+  private final List<ByteString> commands = SetCommands.sample();
   private final byte[] command;
   private final byte[] requests;
   private final byte[] frame;
@@ -34,14 +32,12 @@ public class ClientCodecBenchmark extends MicroBenchmark {
   public ClientCodecBenchmark() {
     RequestBatch.Builder batch = RequestBatch.newBuilder();
     long id = 0;
-    for (byte[] bytes : new SetCommands(BATCH, BATCH, 1_000, new SplittableRandom(7)).nextBatch()) {
-      ByteString wrapped = UnsafeByteOperations.unsafeWrap(bytes);
-      commands.add(wrapped);
+    for (ByteString each : commands) {
       batch.addRequests(
           Request.newBuilder()
               .setId(++id)
               .setGroup(Replicas.GROUP)
-              .setCommand(wrapped)
+              .setCommand(each)
               .setTimeoutMillis(5_000));
     }
     command = commands.getFirst().toByteArray();

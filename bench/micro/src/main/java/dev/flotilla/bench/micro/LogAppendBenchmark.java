@@ -2,12 +2,15 @@ package dev.flotilla.bench.micro;
 
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.log.LogIdentity;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.log.WriteAheadLog;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -38,7 +41,7 @@ public class LogAppendBenchmark extends MicroBenchmark {
   @Param Medium medium = Medium.NONE;
 
   private final byte[] payload = new byte[VALUE_BYTES];
-  private ScratchFolder folder;
+  private Path folder;
   private ExecutorService background;
   private WriteAheadLog log;
   private GroupLog group;
@@ -46,12 +49,12 @@ public class LogAppendBenchmark extends MicroBenchmark {
 
   @Setup
   public void open() throws IOException {
-    folder = ScratchFolder.create();
+    folder = Files.createTempDirectory("flotilla-micro-");
     background = Executors.newSingleThreadExecutor();
     Disk disk =
         switch (medium) {
           case NONE -> new DiscardingDisk();
-          case DISK -> new NioDisk(folder.path());
+          case DISK -> new NioDisk(folder);
         };
     log =
         WriteAheadLog.open(
@@ -64,7 +67,7 @@ public class LogAppendBenchmark extends MicroBenchmark {
   public void close() throws IOException {
     log.close();
     background.close();
-    folder.close();
+    FileTree.delete(folder);
   }
 
   @Benchmark

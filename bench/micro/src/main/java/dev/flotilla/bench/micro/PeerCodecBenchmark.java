@@ -1,19 +1,14 @@
 package dev.flotilla.bench.micro;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.core.Message;
 import dev.flotilla.raft.request.CommandFrame;
 import dev.flotilla.raft.wire.MessageCodec;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
-import java.util.SplittableRandom;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
@@ -34,12 +29,7 @@ public class PeerCodecBenchmark extends MicroBenchmark {
 
   @Setup
   public void prepare() throws IOException {
-    List<ByteString> commands = new ArrayList<>();
-    for (byte[] command :
-        new SetCommands(BATCH, BATCH, 1_000, new SplittableRandom(7)).nextBatch()) {
-      commands.add(UnsafeByteOperations.unsafeWrap(command));
-    }
-    byte[] payload = CommandFrame.encode(commands.subList(0, BATCH / entries));
+    byte[] payload = CommandFrame.encode(SetCommands.sample().subList(0, BATCH / entries));
     append =
         new Message.AppendEntries(
             1,
@@ -55,7 +45,13 @@ public class PeerCodecBenchmark extends MicroBenchmark {
   /** Encodes the core's message into a preallocated array. */
   @Benchmark
   public int appendEncode() throws IOException {
-    return encode(append);
+    MessageBatch batch =
+        MessageBatch.newBuilder()
+            .addMessages(MessageCodec.encode(Replicas.GROUP, append, Replicas.incarnation(1), 0))
+            .build();
+    CodedOutputStream to = CodedOutputStream.newInstance(out);
+    batch.writeTo(to);
+    return to.getTotalBytesWritten();
   }
 
   /** Parses the protobuf and converts it to the core's message. */
@@ -63,15 +59,5 @@ public class PeerCodecBenchmark extends MicroBenchmark {
   public Optional<Message> appendDecode() throws IOException {
     RaftMessage message = MessageBatch.parseFrom(appendBytes).getMessages(0);
     return MessageCodec.decode(1, 2, message);
-  }
-
-  private int encode(Message message) throws IOException {
-    MessageBatch batch =
-        MessageBatch.newBuilder()
-            .addMessages(MessageCodec.encode(Replicas.GROUP, message, Replicas.incarnation(1), 0))
-            .build();
-    CodedOutputStream to = CodedOutputStream.newInstance(out);
-    batch.writeTo(to);
-    return to.getTotalBytesWritten();
   }
 }

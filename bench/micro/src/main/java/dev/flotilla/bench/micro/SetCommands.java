@@ -1,7 +1,8 @@
 package dev.flotilla.bench.micro;
 
+import static dev.flotilla.bench.micro.MicroBenchmark.BATCH;
+
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import java.nio.charset.StandardCharsets;
@@ -27,38 +28,34 @@ final class SetCommands {
   private static final int ACKED_BELOW_AT = SEQ_AT + VARINT_BYTES + 1;
 
   private final byte[][] commands;
-  private final byte[][] batch;
-  private final List<byte[]> view;
+  private final byte[][] batch = new byte[BATCH][];
+  private final List<byte[]> view = Collections.unmodifiableList(Arrays.asList(batch));
   private int next;
   private long seq = FIRST_SEQ + OUTSTANDING;
 
   /**
-   * @param count number of distinct commands, used cyclically; a multiple of {@code batch}
+   * @param count number of distinct commands, used cyclically; a multiple of a batch
    * @param keys number of keys, chosen uniformly
    */
-  SetCommands(int count, int batch, int keys, SplittableRandom random) {
-    if (count % batch != 0) {
-      throw new IllegalArgumentException(count + " commands are not a multiple of " + batch);
-    }
+  SetCommands(int count, int keys) {
+    SplittableRandom random = new SplittableRandom(7);
     commands = new byte[count][];
     for (int i = 0; i < count; i++) {
       byte[] value = new byte[MicroBenchmark.VALUE_BYTES];
       random.nextBytes(value);
-      commands[i] = encode(key(random.nextInt(keys)), value, seq);
+      ByteString key = ByteString.copyFrom(key(random.nextInt(keys)));
+      commands[i] = command(key, ByteString.copyFrom(value), seq).toByteArray();
     }
-    this.batch = new byte[batch][];
-    view = Collections.unmodifiableList(Arrays.asList(this.batch));
+  }
+
+  /** One batch of commands, for the benchmarks of codecs. */
+  static List<ByteString> sample() {
+    return new SetCommands(BATCH, 1_000).nextBatch().stream().map(ByteString::copyFrom).toList();
   }
 
   /** The 16-byte key for a number. */
   static byte[] key(int number) {
     return "key-%012d".formatted(number).getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static byte[] encode(byte[] key, byte[] value, long seq) {
-    return command(
-            UnsafeByteOperations.unsafeWrap(key), UnsafeByteOperations.unsafeWrap(value), seq)
-        .toByteArray();
   }
 
   static Command command(ByteString key, ByteString value, long seq) {
