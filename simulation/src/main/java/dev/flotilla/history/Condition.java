@@ -6,32 +6,22 @@ public sealed interface Condition {
   Condition ABSENT = new Absent();
   Condition PRESENT = new Present();
 
-  record None() implements Condition {
-    @Override
-    public String toString() {
-      return "";
-    }
-  }
+  record None() implements Condition {}
 
-  record Absent() implements Condition {
-    @Override
-    public String toString() {
-      return " if absent";
-    }
-  }
+  record Absent() implements Condition {}
 
-  record Present() implements Condition {
-    @Override
-    public String toString() {
-      return " if present";
-    }
-  }
+  record Present() implements Condition {}
 
   /** The key is present with exactly this revision. */
-  record RevisionIs(long revision) implements Condition {
-    @Override
-    public String toString() {
-      return " if @" + revision;
-    }
+  record RevisionIs(long revision) implements Condition {}
+
+  /** The words that follow the action in reports. */
+  default String describe() {
+    return switch (this) {
+      case None() -> "";
+      case Absent() -> " if absent";
+      case Present() -> " if present";
+      case RevisionIs(long revision) -> " if @" + revision;
+    };
   }
 }

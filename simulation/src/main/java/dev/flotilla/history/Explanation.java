@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Reduces a violation until it is readable. Each reduction only removes information, so the
@@ -121,22 +122,20 @@ final class Explanation {
 
   private String text(List<Operation> all, List<Operation> reduced, Operation culprit) {
     long origin = all.getFirst().callNanos();
-    StringBuilder text = new StringBuilder(512);
-    text.append("not linearizable: key ").append(key).append("; no order explains the answer\n");
-    text.append("  ").append(culprit.describe(origin)).append('\n');
-    text.append("together with (milliseconds of call and return)\n");
-    for (Operation operation : reduced) {
-      if (!operation.isOpen() && operation.id() != culprit.id()) {
-        text.append("  ").append(operation.describe(origin)).append('\n');
-      }
-    }
-    long openCount = reduced.stream().filter(Operation::isOpen).count();
-    text.append("regardless of ")
-        .append(openCount)
-        .append(openCount == 1 ? " other command" : " other commands")
-        .append(" that may or may not have taken effect by then; ")
-        .append(all.size())
-        .append(" operations until then in all");
-    return text.toString();
+    String others =
+        reduced.stream()
+            .filter(operation -> !operation.isOpen() && operation.id() != culprit.id())
+            .map(operation -> "  " + operation.describe(origin) + "\n")
+            .collect(Collectors.joining());
+    long open = reduced.stream().filter(Operation::isOpen).count();
+    String commands = open + (open == 1 ? " other command" : " other commands");
+    return """
+    not linearizable: key %s; no order explains the answer
+      %s
+    together with (milliseconds of call and return)
+    %sregardless of %s that may or may not have taken effect by then; \
+    %d operations until then in all\
+    """
+        .formatted(key, culprit.describe(origin), others, commands, all.size());
   }
 }

@@ -15,7 +15,6 @@ import java.util.TreeMap;
  */
 public final class History {
   private final Map<String, List<Operation>> byKey = new TreeMap<>();
-  private final int size;
 
   /**
    * @throws IllegalArgumentException when operations of a process overlap, a process continues
@@ -25,18 +24,15 @@ public final class History {
     List<Operation> ordered = new ArrayList<>(operations);
     ordered.sort(Comparator.comparingLong(Operation::callNanos).thenComparing(Operation::id));
     rejectOverlaps(ordered);
-    int kept = 0;
     for (Operation operation : ordered) {
       boolean irrelevant =
           operation.completion() instanceof Completion.Refused
               || (operation.isOpen() && operation.action().isRead());
       if (!irrelevant) {
         byKey.computeIfAbsent(operation.key(), _ -> new ArrayList<>()).add(operation);
-        kept++;
       }
     }
     byKey.forEach(History::rejectRepeatedValues);
-    size = kept;
   }
 
   /** Operations by key, ascending, in the order of their calls. */
@@ -46,7 +42,7 @@ public final class History {
 
   /** The number of operations to check. */
   public int size() {
-    return size;
+    return byKey.values().stream().mapToInt(List::size).sum();
   }
 
   private static void rejectOverlaps(List<Operation> ordered) {
@@ -66,14 +62,8 @@ public final class History {
       String written =
           switch (operation.action()) {
             case Action.Put put -> put.value();
-            case Action.Add add -> add.element();
             case Action.Append append -> append.element();
-            case Action.Delete _,
-                Action.Get _,
-                Action.Increment _,
-                Action.Members _,
-                Action.Elements _ ->
-                null;
+            case Action.Delete _, Action.Get _, Action.Increment _, Action.Elements _ -> null;
           };
       if (written != null && !seen.add(written)) {
         throw new IllegalArgumentException(key + " is given " + written + " twice");

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <S> its state: immutable, with equality by content
  */
-sealed interface Model<S> permits RegisterModel, CollectionModel {
+sealed interface Model<S> permits RegisterModel, ListModel {
 
   S initial();
 
@@ -51,8 +51,7 @@ sealed interface Model<S> permits RegisterModel, CollectionModel {
   static Model<?> of(Action action) {
     return switch (action) {
       case Action.Put _, Action.Delete _, Action.Get _, Action.Increment _ -> new RegisterModel();
-      case Action.Add _, Action.Members _ -> new CollectionModel(false);
-      case Action.Append _, Action.Elements _ -> new CollectionModel(true);
+      case Action.Append _, Action.Elements _ -> new ListModel();
     };
   }
 

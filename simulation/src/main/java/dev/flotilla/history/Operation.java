@@ -46,23 +46,18 @@ public record Operation(
 
   /** A line of readable text, with times in milliseconds since the given moment. */
   String describe(long originNanos) {
-    String end =
-        isOpen()
-            ? "       ..."
-            : String.format(Locale.ROOT, "%10.3f", (returnNanos - originNanos) / 1e6);
+    String end = isOpen() ? "..." : millis(returnNanos - originNanos);
     String outcome =
         switch (completion) {
-          case Completion.Ok ok -> " -> " + ok.answer();
-          case Completion.Refused _ -> " -> refused";
-          case Completion.Open _ -> " -> ?";
+          case Completion.Ok ok -> ok.answer().describe();
+          case Completion.Refused _ -> "refused";
+          case Completion.Open _ -> "?";
         };
-    return String.format(
-        Locale.ROOT,
-        "%10.3f %s  process %-3d %s%s",
-        (callNanos - originNanos) / 1e6,
-        end,
-        process,
-        action,
-        outcome);
+    return "%10s %10s  process %-3d %s -> %s"
+        .formatted(millis(callNanos - originNanos), end, process, action.describe(), outcome);
+  }
+
+  private static String millis(long nanos) {
+    return String.format(Locale.ROOT, "%.3f", nanos / 1e6);
   }
 }

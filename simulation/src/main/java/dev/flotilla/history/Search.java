@@ -1,12 +1,12 @@
 package dev.flotilla.history;
 
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,43 +31,19 @@ final class Search<S> {
     GIVEN_UP
   }
 
-  private record Placed<S>(long[] bits, int hash, S state) {
-    @Override
-    public boolean equals(@Nullable Object other) {
-      return other instanceof Placed<?> that
-          && hash == that.hash
-          && Arrays.equals(bits, that.bits)
-          && state.equals(that.state);
-    }
+  private record Placed<S>(BitSet operations, S state) {}
 
-    @Override
-    public int hashCode() {
-      return hash;
-    }
-  }
+  /**
+   * A state on the search path.
+   *
+   * @param last the operation that led here; -1 at the beginning
+   * @param lowest position of the first unplaced operation in the order of ranks
+   * @param candidates the operations that can be next and have not been tried
+   */
+  private record Frame<S>(S state, int last, int lowest, Iterator<Integer> candidates) {}
 
-  /** A state on the search path, with the operations that can be next. */
-  private static final class Frame<S> {
-    private final S state;
-    private final int placed;
-    private final int lowest;
-    private final int first;
-    private final int[] candidates;
-    private int next;
-
-    /**
-     * @param placed the operation that led here; -1 at the beginning
-     * @param lowest position of the first unplaced operation in the order of ranks
-     * @param first position of the first unplaced operation in the order of calls
-     */
-    Frame(S state, int placed, int lowest, int first, int[] candidates) {
-      this.state = state;
-      this.placed = placed;
-      this.lowest = lowest;
-      this.first = first;
-      this.candidates = candidates;
-    }
-  }
+  /** An answered operation, and the rank that its answer shows. */
+  private record Ranked(int operation, long rank) {}
 
   private final Model<S> model;
 
@@ -75,15 +51,13 @@ final class Search<S> {
   private final List<Operation> operations = new ArrayList<>();
 
   private final int answered;
-  private final long[] bits;
+  private final BitSet placed = new BitSet();
   private final Set<Placed<S>> memo = new HashSet<>();
 
-  /** The answered operations that show a rank, ascending by rank. */
-  private final int[] ranked;
+  /** Ascending by rank. Answers that show none come last. */
+  private final List<Ranked> ranked = new ArrayList<>();
 
-  private final long[] ranks;
   private final List<Frame<S>> path = new ArrayList<>();
-  private int left;
   private long steps;
 
   Search(Model<S> model, List<Operation> ordered) {
@@ -91,22 +65,12 @@ final class Search<S> {
     ordered.stream().filter(operation -> !operation.isOpen()).forEach(operations::add);
     this.answered = operations.size();
     ordered.stream().filter(Operation::isOpen).forEach(operations::add);
-    this.bits = new long[(operations.size() + 63) >>> 6];
-    this.left = answered;
-    this.ranks = new long[answered];
     for (int i = 0; i < answered; i++) {
-      ranks[i] =
-          operations.get(i).completion() instanceof Completion.Ok ok
-              ? model.rank(ok.answer())
-              : Model.UNRANKED;
+      if (operations.get(i).completion() instanceof Completion.Ok ok) {
+        ranked.add(new Ranked(i, model.rank(ok.answer())));
+      }
     }
-    this.ranked =
-        IntStream.range(0, answered)
-            .filter(i -> ranks[i] != Model.UNRANKED)
-            .boxed()
-            .sorted(Comparator.comparingLong(i -> ranks[i]))
-            .mapToInt(i -> i)
-            .toArray();
+    ranked.sort(Comparator.comparingLong(Ranked::rank));
   }
 
   long steps() {
@@ -115,31 +79,30 @@ final class Search<S> {
 
   /** Runs the search. Call once. */
   Result run(long maxSteps) {
-    path.add(new Frame<>(model.initial(), -1, 0, 0, candidates(0)));
-    while (left > 0) {
+    path.add(new Frame<>(model.initial(), -1, 0, candidates()));
+    while (placed.nextClearBit(0) < answered) {
       Frame<S> top = path.getLast();
-      if (top.next == top.candidates.length) {
+      if (!top.candidates.hasNext()) {
         path.removeLast();
         if (path.isEmpty()) {
           return Result.IMPOSSIBLE;
         }
-        unplace(top.placed);
+        placed.clear(top.last);
         continue;
       }
       if (++steps > maxSteps) {
         return Result.GIVEN_UP;
       }
-      int candidate = top.candidates[top.next++];
+      int candidate = top.candidates.next();
       S state = after(top.state, operations.get(candidate));
       if (state != null && !canDoWithout(top, candidate, state)) {
-        place(candidate);
+        placed.set(candidate);
         int lowest = lowestRanked(top.lowest);
-        boolean late = lowest < ranked.length && model.rank(state) > ranks[ranked[lowest]];
-        if (!late && isNew(state)) {
-          int first = firstLeft(top.first);
-          path.add(new Frame<>(state, candidate, lowest, first, candidates(first)));
+        boolean late = lowest < ranked.size() && model.rank(state) > ranked.get(lowest).rank;
+        if (!late && memo.add(new Placed<>((BitSet) placed.clone(), state))) {
+          path.add(new Frame<>(state, candidate, lowest, candidates()));
         } else {
-          unplace(candidate);
+          placed.clear(candidate);
         }
       }
     }
@@ -156,7 +119,7 @@ final class Search<S> {
 
   /** Whether the candidate is possible without the open operation that led to the frame. */
   private boolean canDoWithout(Frame<S> top, int candidate, S state) {
-    if (top.placed < answered) {
+    if (top.last < answered) {
       return false;
     }
     S without = after(path.get(path.size() - 2).state, operations.get(candidate));
@@ -165,62 +128,25 @@ final class Search<S> {
 
   private int lowestRanked(int from) {
     int lowest = from;
-    while (lowest < ranked.length && isPlaced(ranked[lowest])) {
+    while (lowest < ranked.size() && placed.get(ranked.get(lowest).operation)) {
       lowest++;
     }
     return lowest;
   }
 
-  private boolean isNew(S state) {
-    return memo.add(
-        new Placed<>(bits.clone(), 31 * Arrays.hashCode(bits) + state.hashCode(), state));
-  }
-
-  private int firstLeft(int from) {
-    int first = from;
-    while (first < answered && isPlaced(first)) {
-      first++;
-    }
-    return first;
-  }
-
-  private int[] candidates(int first) {
-    int[] found = new int[operations.size() - first];
-    int count = 0;
+  /** The unplaced operations that were called before the first of them returned. */
+  private Iterator<Integer> candidates() {
+    List<Integer> found = new ArrayList<>();
     long firstReturn = Operation.NEVER;
-    for (int i = first; i < answered; i++) {
-      if (!isPlaced(i)) {
-        Operation operation = operations.get(i);
-        if (operation.callNanos() > firstReturn) {
-          break; // the rest were called even later
-        }
+    for (int i = placed.nextClearBit(0); i < operations.size(); i = placed.nextClearBit(i + 1)) {
+      Operation operation = operations.get(i);
+      if (operation.callNanos() <= firstReturn) {
         firstReturn = Math.min(firstReturn, operation.returnNanos());
-        found[count++] = i;
+        found.add(i);
+      } else if (i < answered) {
+        i = answered - 1; // the other answered ones were called even later
       }
     }
-    for (int i = answered; i < operations.size(); i++) {
-      if (!isPlaced(i) && operations.get(i).callNanos() <= firstReturn) {
-        found[count++] = i;
-      }
-    }
-    return Arrays.copyOf(found, count);
-  }
-
-  private boolean isPlaced(int operation) {
-    return (bits[operation >>> 6] & (1L << operation)) != 0;
-  }
-
-  private void place(int operation) {
-    bits[operation >>> 6] |= 1L << operation;
-    if (operation < answered) {
-      left--;
-    }
-  }
-
-  private void unplace(int operation) {
-    bits[operation >>> 6] &= ~(1L << operation);
-    if (operation < answered) {
-      left++;
-    }
+    return found.iterator();
   }
 }

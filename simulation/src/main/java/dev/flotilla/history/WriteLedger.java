@@ -1,9 +1,10 @@
 package dev.flotilla.history;
 
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Compares the reported outcomes of writes with a final read of all elements. Scales to millions of
@@ -69,28 +70,16 @@ public final class WriteLedger {
    * @param times how often each element is present; those left out are absent
    */
   public synchronized Findings judge(Map<String, Integer> times) {
-    List<String> lost = new ArrayList<>();
-    List<String> doubled = new ArrayList<>();
-    List<String> revived = new ArrayList<>();
-    List<String> strange = new ArrayList<>();
-    outcomes.forEach((element, outcome) -> {
-      int occurrences = times.getOrDefault(element, 0);
-      if (occurrences > 1) {
-        doubled.add(element);
-      }
-      if (occurrences == 0 && outcome == WriteOutcome.OK) {
-        lost.add(element);
-      }
-      if (occurrences > 0 && outcome == WriteOutcome.REFUSED) {
-        revived.add(element);
-      }
-    });
-    new TreeMap<>(times)
-        .forEach((element, occurrences) -> {
-          if (occurrences > 0 && !outcomes.containsKey(element)) {
-            strange.add(element);
-          }
-        });
-    return new Findings(ackedCount(), lost, doubled, revived, strange);
+    Predicate<String> present = element -> times.getOrDefault(element, 0) > 0;
+    return new Findings(
+        ackedCount(),
+        select(outcomes.keySet(), e -> outcomes.get(e) == WriteOutcome.OK && !present.test(e)),
+        select(outcomes.keySet(), e -> times.getOrDefault(e, 0) > 1),
+        select(outcomes.keySet(), e -> outcomes.get(e) == WriteOutcome.REFUSED && present.test(e)),
+        select(times.keySet(), e -> !outcomes.containsKey(e) && present.test(e)));
+  }
+
+  private static List<String> select(Collection<String> elements, Predicate<String> wanted) {
+    return elements.stream().filter(wanted).sorted().toList();
   }
 }

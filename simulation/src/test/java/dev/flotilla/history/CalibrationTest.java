@@ -46,10 +46,6 @@ class CalibrationTest {
     return HistoryBuilder.nothing().ok(0, 10, put("a"), created(1));
   }
 
-  private static Action add(String element) {
-    return new Action.Add(element);
-  }
-
   private static Action count(long by) {
     return new Action.Increment(by, 0);
   }
@@ -60,10 +56,6 @@ class CalibrationTest {
 
   private static Action append(String element) {
     return new Action.Append(element);
-  }
-
-  private static Action members() {
-    return new Action.Members();
   }
 
   private static Action elements() {
@@ -176,19 +168,19 @@ class CalibrationTest {
             put1().refused(20, 30, put("b")).ok(40, 50, get(), found("a", 1))),
         row("open reads say nothing", put1().open(20, get())),
         row(
-            "a set with concurrent adds",
+            "concurrent appends in the order of their calls",
             HistoryBuilder.nothing()
-                .ok(0, 30, add("a"), done())
-                .ok(0, 30, add("b"), done())
-                .ok(10, 20, members(), listed("b"))
-                .ok(40, 50, members(), listed("b", "a"))),
+                .ok(0, 30, append("a"), done())
+                .ok(1, 30, append("b"), done())
+                .ok(10, 20, elements(), listed("a"))
+                .ok(40, 50, elements(), listed("a", "b"))),
         row(
-            "a set with an open add",
+            "a list with an open append",
             HistoryBuilder.nothing()
-                .ok(0, 10, add("a"), done())
-                .open(0, add("b"))
-                .ok(20, 30, members(), listed("a"))
-                .ok(40, 50, members(), listed("a", "b"))),
+                .ok(0, 10, append("a"), done())
+                .open(0, append("b"))
+                .ok(20, 30, elements(), listed("a"))
+                .ok(40, 50, elements(), listed("a", "b"))),
         row(
             "a list grows at its end",
             HistoryBuilder.nothing()
@@ -334,26 +326,26 @@ class CalibrationTest {
                 .ok(40, 50, put("c"), replaced(3))
                 .ok(60, 70, get(), found("b", 4))),
         row(
-            "a set loses an element",
-            HistoryBuilder.nothing().ok(0, 10, add("a"), done()).ok(20, 30, members(), listed())),
-        row(
-            "a set shows an open element and then not",
+            "a list loses an element",
             HistoryBuilder.nothing()
-                .open(0, add("a"))
-                .ok(10, 20, members(), listed("a"))
-                .ok(30, 40, members(), listed())),
+                .ok(0, 10, append("a"), done())
+                .ok(20, 30, elements(), listed())),
         row(
-            "a set shows an element twice",
+            "a list shows an open element and then not",
             HistoryBuilder.nothing()
-                .ok(0, 10, add("a"), done())
-                .ok(20, 30, members(), listed("a", "a"))),
+                .open(0, append("a"))
+                .ok(10, 20, elements(), listed("a"))
+                .ok(30, 40, elements(), listed())),
         row(
-            "two readers of a set disagree on the order of two adds",
+            "a list shows an open element twice",
+            HistoryBuilder.nothing().open(0, append("a")).ok(20, 30, elements(), listed("a", "a"))),
+        row(
+            "two readers of a list disagree on the order of two appends",
             HistoryBuilder.nothing()
-                .ok(0, 50, add("a"), done())
-                .ok(0, 50, add("b"), done())
-                .ok(10, 20, members(), listed("a"))
-                .ok(10, 20, members(), listed("b"))),
+                .ok(0, 50, append("a"), done())
+                .ok(0, 50, append("b"), done())
+                .ok(10, 20, elements(), listed("a"))
+                .ok(10, 20, elements(), listed("b"))),
         row(
             "a list has an element twice",
             HistoryBuilder.nothing()

@@ -40,17 +40,18 @@ class LinearizabilityCheckerTest {
             });
   }
 
-  /** A set with so many open adds that every one of their subsets would have to be tried. */
+  /** A list with so many open appends that too many of their orders would have to be tried. */
   private static List<Operation> hard(String key) {
     List<Operation> operations = new ArrayList<>();
     for (int i = 1; i <= 24; i++) {
       operations.add(
-          new Operation(i, i, key, new Action.Add("x" + i), 0, Operation.NEVER, Completion.OPEN));
+          new Operation(
+              i, i, key, new Action.Append("x" + i), 0, Operation.NEVER, Completion.OPEN));
     }
     Answer impossible =
         HistoryBuilder.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");
     operations.add(
-        new Operation(30, 30, key, new Action.Members(), 10, 20, new Completion.Ok(impossible)));
+        new Operation(30, 30, key, new Action.Elements(), 10, 20, new Completion.Ok(impossible)));
     return operations;
   }
 
@@ -113,7 +114,7 @@ class LinearizabilityCheckerTest {
     HistoryBuilder mixed =
         HistoryBuilder.nothing()
             .ok(0, 1, put("a"), created(1))
-            .ok(2, 3, new Action.Members(), HistoryBuilder.listed("a"));
+            .ok(2, 3, new Action.Elements(), HistoryBuilder.listed("a"));
     assertThatThrownBy(() -> CHECKER.check(mixed.history()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("does not belong to this kind of object");

@@ -40,25 +40,12 @@ final class GroupRequests {
    */
   void send(Request request, int attempts, Consumer<@Nullable Reply> done) {
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
-    int generation = balancer.startCount();
-    boolean[] completed = new boolean[1];
-    balancer.send(
-        leader == 0 || attempts == 1 ? anyNode() : leader,
-        request.toBuilder().setGroup(group),
-        reply -> {
-          if (!completed[0] && generation == balancer.startCount()) {
-            completed[0] = true;
-            answered(request, attempts, reply, done);
-          }
-        });
-    world.afterMillis(
+    int node = leader == 0 || attempts == 1 ? anyNode() : leader;
+    balancer.<Reply>call(
+        reply -> balancer.send(node, request.toBuilder().setGroup(group), reply),
         request.getTimeoutMillis() + GRACE_MILLIS,
-        () -> {
-          if (!completed[0]) {
-            completed[0] = true;
-            retry(request, attempts, done);
-          }
-        });
+        reply -> answered(request, attempts, reply, done),
+        () -> retry(request, attempts, done));
   }
 
   private int anyNode() {

@@ -18,13 +18,12 @@ import org.jspecify.annotations.Nullable;
  * unknown outcome with the same number through the next balancer.
  */
 final class SimulatedClient extends SequentialClient {
-  private static final long NANOS_PER_MILLI = 1_000_000L;
-  private static final long CALL_TIMEOUT_NANOS = 2_000 * NANOS_PER_MILLI;
+  private static final long CALL_TIMEOUT_NANOS = 2_000_000_000L;
 
   /**
    * Longer than the router's deadline: without an answer by then, the router's process has ended.
    */
-  private static final long ANSWER_TIMEOUT_NANOS = CALL_TIMEOUT_NANOS + 500 * NANOS_PER_MILLI;
+  private static final long ANSWER_TIMEOUT_MILLIS = CALL_TIMEOUT_NANOS / 1_000_000 + 500;
 
   private static final int MAX_ATTEMPTS = 4;
 
@@ -53,8 +52,6 @@ final class SimulatedClient extends SequentialClient {
 
   /** The lowest number with an unknown outcome that is not acknowledged; 0 for none. */
   private long unknownSeq;
-
-  private long callNumber;
 
   SimulatedClient(
       World world,
@@ -101,33 +98,18 @@ final class SimulatedClient extends SequentialClient {
 
   private void attempt(Call call, int balancerIndex, int attempt) {
     Balancer balancer = world.balancers().get(balancerIndex % world.balancers().size());
-    long number = ++callNumber;
-    int generation = balancer.startCount();
-    balancer
-        .router()
-        .execute(call.drawn().request(), new CallOptions(CALL_TIMEOUT_NANOS, call.identity()))
-        .thenAccept(answer -> {
-          if (number == callNumber && generation == balancer.startCount()) {
-            callNumber++;
-            answered(call, balancerIndex, attempt, answer);
-          }
-        });
-    world
-        .timeline()
-        .after(
-            ANSWER_TIMEOUT_NANOS,
-            () -> {
-              if (number == callNumber) {
-                callNumber++;
-                inDoubt(call, balancerIndex, attempt);
-              }
-            });
+    CallOptions options = new CallOptions(CALL_TIMEOUT_NANOS, call.identity());
+    balancer.<KvAnswer>call(
+        reply -> balancer.router().execute(call.drawn().request(), options).thenAccept(reply),
+        ANSWER_TIMEOUT_MILLIS,
+        answer -> answered(call, balancerIndex, attempt, answer),
+        () -> inDoubt(call, balancerIndex, attempt));
   }
 
   private void answered(Call call, int balancerIndex, int attempt, KvAnswer answer) {
     world
         .trace()
-        .event(0, call.drawn().action().toString(), worker.process(), answer.term(), attempt);
+        .event(0, call.drawn().action().describe(), worker.process(), answer.term(), attempt);
     if (answer instanceof KvAnswer.Failed failed) {
       marks.hit(
           failed.outcome() == OutcomeCode.UNKNOWN ? Mark.COMMAND_UNKNOWN : Mark.COMMAND_REFUSED);
@@ -165,8 +147,7 @@ final class SimulatedClient extends SequentialClient {
       case KvAnswer.Added added -> marks.hit(Mark.COUNTER_ADDED);
       case KvAnswer.OutOfBounds refused -> marks.hit(Mark.COUNTER_OUT_OF_BOUNDS);
       case KvAnswer.Returned returned -> marks.hit(Mark.VALUE_TAKEN);
-      case KvAnswer.Keys keys -> {}
-      case KvAnswer.Failed failed -> {}
+      case KvAnswer.Keys _, KvAnswer.Failed _ -> {}
     }
   }
 

@@ -14,6 +14,7 @@ import dev.flotilla.proto.client.v1.Request;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** A balancer: the real router over simulated streams. Its process can be killed and replaced. */
@@ -66,11 +67,6 @@ public final class Balancer {
     return id;
   }
 
-  /** The number of starts. Requests sent before the latest start are never answered. */
-  public int startCount() {
-    return startCount;
-  }
-
   public Router router() {
     return router;
   }
@@ -78,6 +74,31 @@ public final class Balancer {
   /** Sends a request to a node; it is answered exactly once, unless this process ends before. */
   public void send(int node, Request.Builder request, Consumer<Reply> onReply) {
     links.to(node).send(request, onReply);
+  }
+
+  /**
+   * Makes a call as a client does, which cannot see this process end. Exactly one of the two
+   * callbacks runs.
+   *
+   * @param send sends the request, and passes its answer to the given consumer
+   * @param onTimeout runs if no answer came in time; a process that has ended answers nothing
+   */
+  public <T> void call(
+      Consumer<Consumer<T>> send, long timeoutMillis, Consumer<T> onAnswer, Runnable onTimeout) {
+    int generation = startCount;
+    AtomicBoolean ended = new AtomicBoolean();
+    send.accept(answer -> {
+      if (generation == startCount && !ended.getAndSet(true)) {
+        onAnswer.accept(answer);
+      }
+    });
+    world.afterMillis(
+        timeoutMillis,
+        () -> {
+          if (!ended.getAndSet(true)) {
+            onTimeout.run();
+          }
+        });
   }
 
   /** Kills the process and starts another one, without any state. */
@@ -159,15 +180,13 @@ public final class Balancer {
                 world.marks().hit(Mark.RETRIED);
               }
             });
-    followMembers(created, generation);
+    followMembers(created);
     return created;
   }
 
   /** Polls the leaders for their members, in place of following the group {@code meta}. */
-  private void followMembers(Router created, int generation) {
-    if (generation == startCount) {
-      world.hosts().forEach(host -> host.reportMembers(created::learn));
-      world.timeline().after(MEMBERS_EVERY_NANOS, () -> followMembers(created, generation));
-    }
+  private void followMembers(Router current) {
+    world.hosts().forEach(host -> host.reportMembers(current::learn));
+    world.timeline().after(MEMBERS_EVERY_NANOS, unlessRestarted(() -> followMembers(current)));
   }
 }

@@ -78,7 +78,6 @@ final class DeterminismTest {
         "dev/flotilla/history/Search may order a hash table by the hash of"
             + " Ldev/flotilla/history/Search$Placed<TS;",
         memo);
-    HARMLESS.put("dev/flotilla/history/Search uses java/lang/Object.hashCode()I", memo);
   }
 
   private final SortedMap<String, ClassModel> ours = ours();
