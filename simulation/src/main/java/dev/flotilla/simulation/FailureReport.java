@@ -7,39 +7,28 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Prints a failed run for the developer who investigates it. */
-final class FailureReport {
+record FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind> without) {
   private static final int LAST_ROWS = 200;
 
-  private final RunResult result;
-  private final Scenarios.Profile profile;
-  private final Set<Fault.Kind> without;
-
-  FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind> without) {
-    this.result = result;
-    this.profile = profile;
-    this.without = without;
-  }
-
   void print(PrintWriter out) {
+    Scenario scenario = result.scenario();
     Violation violation = result.violation();
     out.printf(
         "%nseed %d failed after %.3f virtual seconds%n",
-        result.scenario().seed(), result.virtualNanos() / 1e9);
+        scenario.seed(), result.virtualNanos() / 1e9);
     out.println("  " + (violation == null ? "" : violation.getMessage()));
     if (violation != null && violation.getCause() != null) {
       violation.getCause().printStackTrace(out);
     }
-    out.println("  " + result.scenario().topology());
-    out.println("  " + result.scenario().workload());
-    for (Fault fault : result.scenario().faults()) {
-      out.println("  " + fault);
-    }
+    out.println("  " + scenario.cluster().topology());
+    out.println("  " + scenario.workload());
+    scenario.faults().forEach(fault -> out.println("  " + fault));
     out.println();
     new SpaceTimeDiagram(result.lastEvents()).print(out, LAST_ROWS);
     String kinds = without.stream().sorted().map(Fault.Kind::name).collect(Collectors.joining(","));
     out.printf(
         "%nreplay: flotilla simulate --profile %s --seeds 1 --from %d%s%n",
-        profile, result.scenario().seed(), kinds.isEmpty() ? "" : " --without " + kinds);
+        profile, scenario.seed(), kinds.isEmpty() ? "" : " --without " + kinds);
     out.flush();
   }
 }

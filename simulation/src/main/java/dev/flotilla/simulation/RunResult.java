@@ -21,7 +21,6 @@ public record RunResult(
     @Nullable Violation violation,
     long traceHash,
     long virtualNanos,
-    long events,
     int operations,
     long faults,
     Marks marks,

@@ -8,6 +8,7 @@ import dev.flotilla.simulation.Scenario.Store;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.FaultPlanner;
 import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.Topology;
 import java.util.EnumSet;
@@ -36,22 +37,23 @@ public final class Scenarios {
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, FIRST_FAULT_MILLIS, chaosMillis)
             .draw(profile.faults);
-    return new Scenario(
-        seed,
-        profile.store,
-        topology,
-        raft(random.split()),
-        new WalOptions(4 << 10, 1 << 10),
-        limits(random.split()),
+    RaftOptions raft = raft(random.split());
+    NodeOptions.Limits limits = limits(random.split());
+    SnapshotExchange.Options snapshots =
         new SnapshotExchange.Options(
-            64 << random.nextInt(5), 1 + random.nextInt(6), 0, 300 * MILLIS),
-        links,
-        workload(random.split()),
-        faults,
-        chaosMillis,
-        random.nextInt(3) * 10_000,
-        (1L << random.nextInt(10)) * 10_000,
-        100 + random.nextInt(1_500));
+            64 << random.nextInt(5), 1 + random.nextInt(6), 0, 300 * MILLIS);
+    WorkloadPlan workload = workload(random.split());
+    ClusterPlan cluster =
+        new ClusterPlan(
+            topology,
+            raft,
+            new WalOptions(4 << 10, 1 << 10),
+            limits,
+            snapshots,
+            random.nextInt(3) * 10_000,
+            (1L << random.nextInt(10)) * 10_000,
+            100 + random.nextInt(1_500));
+    return new Scenario(seed, profile.store, cluster, links, workload, faults, chaosMillis);
   }
 
   private static Topology topology(SplittableRandom random) {

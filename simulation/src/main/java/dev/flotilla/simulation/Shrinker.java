@@ -35,12 +35,13 @@ final class Shrinker {
     tryOut(smallest.scenario().withLinks(LinkConditions.CALM));
     dropOperations();
     dropFaults();
+    Scenario left = smallest.scenario();
     progress.accept(
         "shrunk to %d faults, %d clients with %d operations, in %d runs"
             .formatted(
-                smallest.scenario().faults().size(),
-                smallest.scenario().workload().clients(),
-                smallest.scenario().workload().operations(),
+                left.faults().size(),
+                left.workload().clients(),
+                left.workload().operations(),
                 runs));
     return smallest;
   }

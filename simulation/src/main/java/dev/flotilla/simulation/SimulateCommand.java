@@ -43,27 +43,23 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--seeds",
       paramLabel = "COUNT",
-      defaultValue = "1000",
       description = "How many runs (default: ${DEFAULT-VALUE}).")
-  private long seeds;
+  private long seeds = 1_000;
 
   @Option(
       names = "--from",
       paramLabel = "SEED",
-      defaultValue = "1",
       description = "The first seed (default: ${DEFAULT-VALUE}).")
-  private long from;
+  private long from = 1;
 
   @Option(
       names = "--minutes",
       paramLabel = "MINUTES",
-      defaultValue = "0",
       description = "Run for this many minutes, ignoring --seeds.")
   private int minutes;
 
   @Option(
       names = "--profile",
-      defaultValue = "SWARM",
       description = "Fault profile: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   private Profile profile = Profile.SWARM;
 
@@ -135,7 +131,10 @@ public final class SimulateCommand implements Callable<Integer> {
       }
     }
     progress(out, System.nanoTime() - started);
-    printMarks(out);
+    for (Mark mark : Mark.values()) {
+      out.printf("  %-45s %,12d%n", mark, marks.count(mark));
+    }
+    out.flush();
     return CommandLine.ExitCode.OK;
   }
 
@@ -174,13 +173,6 @@ public final class SimulateCommand implements Callable<Integer> {
         faults,
         marks.hits().size(),
         Mark.values().length);
-    out.flush();
-  }
-
-  private void printMarks(PrintWriter out) {
-    for (Mark mark : Mark.values()) {
-      out.printf("  %-45s %,12d%n", mark, marks.count(mark));
-    }
     out.flush();
   }
 }

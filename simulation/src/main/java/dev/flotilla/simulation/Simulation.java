@@ -2,20 +2,15 @@ package dev.flotilla.simulation;
 
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
-import dev.flotilla.simulation.check.KvCommandChecker;
-import dev.flotilla.simulation.check.MvccCommandChecker;
 import dev.flotilla.simulation.faults.Nemesis;
 import dev.flotilla.simulation.workload.KvWorkload;
 import dev.flotilla.simulation.workload.MvccWorkload;
 import dev.flotilla.simulation.workload.Workload;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Timeline;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
-import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * One run. Faults are injected until a given time. After that the cluster must converge within a
@@ -45,9 +40,6 @@ public final class Simulation {
   private static final long MAX_EVENTS = 4_000_000;
 
   private final Scenario scenario;
-  private final KvCommandChecker.SlotOwners slotOwners = new KvCommandChecker.SlotOwners();
-  private final Map<Integer, KvCommandChecker> kvCheckers = new TreeMap<>();
-  private final Map<Integer, MvccCommandChecker> mvccCheckers = new TreeMap<>();
   private final World world;
   private final ConvergenceCheck convergence;
   private final Workload workload;
@@ -57,31 +49,21 @@ public final class Simulation {
     this.scenario = scenario;
     this.world =
         new World(
-            scenario.seed(), scenario.topology(), new ScenarioSettings(scenario), this::invariants);
+            scenario.seed(),
+            scenario.cluster(),
+            new StateMachines(scenario),
+            observed -> new InvariantChecker(observed, this::checker));
     this.workload =
         switch (scenario.store()) {
-          case KV ->
-              new KvWorkload(world, scenario.workload(), scenario.raft().leaseReads(), kvCheckers);
-          case MVCC -> new MvccWorkload(world, scenario.workload(), mvccCheckers);
+          case KV -> new KvWorkload(world, scenario.workload());
+          case MVCC -> new MvccWorkload(world, scenario.workload());
         };
     this.nemesis = new Nemesis(world, scenario.links(), workload::burst);
     this.convergence = new ConvergenceCheck(world, workload);
   }
 
-  private InvariantChecker invariants(World observed) {
-    return new InvariantChecker(
-        observed,
-        scenario.raft(),
-        scenario.wal(),
-        group -> commandChecker(group, observed.marks()));
-  }
-
-  private CommandChecker commandChecker(int group, Marks marks) {
-    return switch (scenario.store()) {
-      case KV ->
-          kvCheckers.computeIfAbsent(group, id -> new KvCommandChecker(id, marks, slotOwners));
-      case MVCC -> mvccCheckers.computeIfAbsent(group, id -> new MvccCommandChecker(id, marks));
-    };
+  private CommandChecker checker(int group) {
+    return workload.checker(group);
   }
 
   public static RunResult run(Scenario scenario) {
@@ -106,7 +88,6 @@ public final class Simulation {
         world.violation(),
         world.trace().hash(),
         world.timeline().nowNanos(),
-        world.timeline().eventCount(),
         operations,
         nemesis.injected(),
         world.marks(),
@@ -124,10 +105,7 @@ public final class Simulation {
     if (world.violation() == null) {
       recover();
     }
-    if (world.violation() != null) {
-      return 0;
-    }
-    return workload.checkHistory();
+    return world.violation() == null ? workload.checkHistory() : 0;
   }
 
   private void recover() {
@@ -136,9 +114,10 @@ public final class Simulation {
     long healed = time.nowNanos();
     runUntil(healed + LOAD_AFTER_FAULTS_NANOS);
     workload.stop();
-    while (world.violation() == null && !convergence.isComplete()) {
+    while (world.violation() == null && !convergence.missing().isEmpty()) {
       if (time.nowNanos() > healed + RECOVERY_NANOS) {
-        throw new Violation("everything recovers in time", convergence.describeMissing());
+        throw new Violation(
+            "everything recovers in time", String.join("; ", convergence.missing()));
       }
       runUntil(time.nowNanos() + POLL_NANOS);
     }
@@ -149,7 +128,7 @@ public final class Simulation {
       if (!workload.isFinalReadComplete()) {
         throw new Violation(
             "everything can be read after recovery",
-            workload.finalReadProgress() + "; " + convergence.describeMissing());
+            workload.finalReadProgress() + "; " + String.join("; ", convergence.missing()));
       }
       if (convergence.terms() != terms) {
         throw new Violation(

@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.check;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.world.Mark;
@@ -43,23 +42,14 @@ final class ApplyChecker {
           "g%d n%d: entry %d gave %s, elsewhere %s"
               .formatted(group, node, entry.index(), here, known));
     }
-    if (known != null) {
-      return;
-    }
-    marks.hitIf(entry.commands().size() > 1, Mark.ENTRY_WITH_SEVERAL_COMMANDS);
-    try {
+    if (known == null) {
+      marks.hitIf(entry.commands().size() > 1, Mark.ENTRY_WITH_SEVERAL_COMMANDS);
       commands.applied(entry, results);
-    } catch (InvalidProtocolBufferException e) {
-      throw new Violation("commands can be read", "g" + group + " at " + entry.index(), e);
     }
   }
 
   void queried(int node, byte[] result) {
-    try {
-      commands.queried(node, result);
-    } catch (InvalidProtocolBufferException e) {
-      throw new Violation("answers can be read", "g%d n%d".formatted(group, node), e);
-    }
+    commands.queried(node, result);
   }
 
   /** Checks the state that a replica has reached, by applying entries or by a snapshot. */

@@ -13,24 +13,13 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** A state machine whose calls are checked. */
-final class CheckedStateMachine implements StateMachine {
-  private final int node;
-  private final StateMachine machine;
-  private final ApplyChecker checker;
-  private final LongSupplier latestMillis;
-  private final World world;
+record CheckedStateMachine(
+    int node, StateMachine machine, ApplyChecker checker, LongSupplier latestMillis, World world)
+    implements StateMachine {
+  private record State(AppliedPosition applied, long clockMillis, long hash) {}
 
-  CheckedStateMachine(
-      int node,
-      StateMachine machine,
-      ApplyChecker checker,
-      LongSupplier latestMillis,
-      World world) {
-    this.node = node;
-    this.machine = machine;
-    this.checker = checker;
-    this.latestMillis = latestMillis;
-    this.world = world;
+  private State state() {
+    return new State(machine.applied(), machine.clockMillis(), machine.stateHash());
   }
 
   @Override
@@ -40,26 +29,25 @@ final class CheckedStateMachine implements StateMachine {
 
   @Override
   public List<List<byte[]>> apply(List<CommittedEntry> entries) {
-    AppliedPosition before = machine.applied();
-    long clockMillis = machine.clockMillis();
-    long hash = machine.stateHash();
+    State before = state();
     List<List<byte[]>> results;
     try {
       results = machine.apply(entries);
     } catch (NoSpaceException e) {
       world.marks().hit(Mark.NO_ROOM_TO_APPLY);
-      world.check(() -> checkUntouched(before, clockMillis, hash));
+      world.check(() -> checkUntouched(before));
       throw e;
     }
     world.check(() -> {
-      if (machine.clockMillis() < clockMillis) {
+      if (machine.clockMillis() < before.clockMillis) {
         throw new Violation(
             "a group's time never goes back",
-            "n" + node + " from " + clockMillis + " to " + machine.clockMillis());
+            "n" + node + " from " + before.clockMillis + " to " + machine.clockMillis());
       }
       checkTime(machine.clockMillis());
-      if (!entries.isEmpty() && entries.getFirst().index() != before.index() + 1) {
-        throw new Violation("entries are applied in order", "n" + node + " after " + before);
+      if (!entries.isEmpty() && entries.getFirst().index() != before.applied.index() + 1) {
+        throw new Violation(
+            "entries are applied in order", "n" + node + " after " + before.applied);
       }
       for (int i = 0; i < entries.size(); i++) {
         checker.applied(node, entries.get(i), results.get(i));
@@ -79,13 +67,10 @@ final class CheckedStateMachine implements StateMachine {
   }
 
   /** Checks that an operation that failed for lack of disk space had no effect. */
-  private void checkUntouched(AppliedPosition applied, long clockMillis, long hash) {
-    if (!machine.applied().equals(applied)
-        || machine.clockMillis() != clockMillis
-        || machine.stateHash() != hash) {
+  private void checkUntouched(State before) {
+    if (!state().equals(before)) {
       throw new Violation(
-          "what found no room has no effect",
-          "n" + node + " stood at " + applied + " and stands at " + machine.applied());
+          "what found no room has no effect", "n" + node + " from " + before + " to " + state());
     }
   }
 
@@ -116,20 +101,18 @@ final class CheckedStateMachine implements StateMachine {
 
   @Override
   public void install(String directory) {
-    AppliedPosition before = machine.applied();
-    long clockMillis = machine.clockMillis();
-    long hash = machine.stateHash();
+    State before = state();
     try {
       machine.install(directory);
     } catch (NoSpaceException e) {
-      world.check(() -> checkUntouched(before, clockMillis, hash));
+      world.check(() -> checkUntouched(before));
       throw e;
     }
     world.check(() -> {
-      if (machine.applied().index() < before.index()) {
+      if (machine.applied().index() < before.applied.index()) {
         throw new Violation(
             "snapshots never move a state back",
-            "n" + node + " from " + before + " to " + machine.applied());
+            "n" + node + " from " + before.applied + " to " + machine.applied());
       }
       checker.checkState(node, machine.applied(), machine.stateHash());
     });

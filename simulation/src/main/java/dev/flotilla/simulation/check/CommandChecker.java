@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.check;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import java.util.List;
 
@@ -8,8 +7,8 @@ import java.util.List;
 public interface CommandChecker {
 
   /** Called once for each entry, in order, when the first replica has applied it. */
-  void applied(CommittedEntry entry, List<byte[]> results) throws InvalidProtocolBufferException;
+  void applied(CommittedEntry entry, List<byte[]> results);
 
   /** Called for each answer to a query. */
-  void queried(int node, byte[] result) throws InvalidProtocolBufferException;
+  void queried(int node, byte[] result);
 }

@@ -371,8 +371,9 @@ final class GroupLogs {
 
   private void checkCommit(int node, CoreStatus status, Shadow shadow) {
     long commit = status.commitIndex();
-    if (commit < shadow.commit && commit < status.base().index()) {
-      throw new Violation("the commit index never goes back", at(node) + shadow.commit);
+    if (commit < shadow.commit) {
+      throw new Violation(
+          "the commit index never goes back", at(node) + shadow.commit + " to " + commit);
     }
     if (commit > shadow.lastIndex()) {
       throw new Violation(
@@ -387,10 +388,6 @@ final class GroupLogs {
     checkOwnTermIsCounted(node, status, shadow);
     for (long index = Math.max(shadow.commit, shadow.baseIndex) + 1; index <= commit; index++) {
       commit(node, status, index, shadow.termAt(index));
-    }
-    if (commit < shadow.commit) {
-      throw new Violation(
-          "the commit index never goes back", at(node) + shadow.commit + " to " + commit);
     }
     shadow.commit = commit;
   }
@@ -506,19 +503,8 @@ final class GroupLogs {
    * before (H40).
    */
   private void checkMembershipOfSnapshot(int node, CoreStatus status) {
-    Map.Entry<Long, Membership> known = committedMemberships.floorEntry(status.base().index());
-    if (known != null
-        && status.membershipIndex() <= status.base().index()
-        && !isMembershipAt(status.membership(), status.base().index(), known)) {
-      throw new Violation(
-          "snapshots hold the membership of their place",
-          at(node)
-              + "base %d with %s, where %s was committed at %d"
-                  .formatted(
-                      status.base().index(),
-                      status.membership(),
-                      known.getValue(),
-                      known.getKey()));
+    if (status.membershipIndex() <= status.base().index()) {
+      checkMembershipAt(node, "has", status.base().index(), status.membership());
     }
     if (status.membershipIndex() > status.lastIndex()) {
       throw new Violation(
@@ -529,29 +515,34 @@ final class GroupLogs {
     }
   }
 
+  /** Checks the membership of an offered snapshot, even if it is never installed. */
+  void offered(int node, long index, Membership membership) {
+    if (index <= committed.size()) {
+      checkMembershipAt(node, "offers", index, membership);
+    }
+  }
+
   /**
-   * Whether the membership matches the one committed at the index. An empty membership means
+   * Compares a snapshot's membership with the one committed at its index. An empty membership means
    * unknown: a replica that installs it stays passive until the next membership entry. It is
    * allowed only between a log repair and that entry.
    */
-  private boolean isMembershipAt(
-      Membership membership, long index, Map.Entry<Long, Membership> committedThere) {
-    if (!membership.isEmpty()) {
-      return membership.equals(committedThere.getValue());
+  private void checkMembershipAt(int node, String verb, long index, Membership membership) {
+    Map.Entry<Long, Membership> known = committedMemberships.floorEntry(index);
+    if (known == null) {
+      return;
     }
     Long repairedBase = repairedBases.floor(index);
-    return repairedBase != null && repairedBase >= committedThere.getKey();
-  }
-
-  /** Checks the membership of an offered snapshot, even if it is never installed. */
-  void offered(int node, long index, Membership membership) {
-    Map.Entry<Long, Membership> known = committedMemberships.floorEntry(index);
-    if (known != null && index <= committed.size() && !isMembershipAt(membership, index, known)) {
+    boolean matches =
+        membership.isEmpty()
+            ? repairedBase != null && repairedBase >= known.getKey()
+            : membership.equals(known.getValue());
+    if (!matches) {
       throw new Violation(
           "snapshots hold the membership of their place",
           at(node)
-              + "offers one of %d with %s, where %s was committed at %d"
-                  .formatted(index, membership, known.getValue(), known.getKey()));
+              + "%s one of %d with %s, where %s was committed at %d"
+                  .formatted(verb, index, membership, known.getValue(), known.getKey()));
     }
   }
 

@@ -11,14 +11,13 @@ import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.MembershipCodec;
 import dev.flotilla.raft.core.MembershipStatus;
-import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.raft.snapshot.SnapshotStore;
+import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.DeterministicRandom;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
@@ -28,7 +27,6 @@ import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.io.IOException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -54,8 +52,8 @@ public final class InvariantChecker implements RunObserver {
   private static final long FAR_BEHIND = 50;
 
   private final World world;
-  private final RaftOptions raft;
-  private final WalOptions wal;
+  private final ClusterPlan plan;
+  private final IntFunction<CommandChecker> commands;
   private final Marks marks;
   private final Map<Integer, GroupLogs> logs = new TreeMap<>();
   private final ChainChecker chains = new ChainChecker();
@@ -71,28 +69,25 @@ public final class InvariantChecker implements RunObserver {
   private long samples;
 
   /**
-   * @param commands creates the command checker for a group id
+   * @param commands finds the command checker of a group; first called when a node starts
    */
-  public InvariantChecker(
-      World world, RaftOptions raft, WalOptions wal, IntFunction<CommandChecker> commands) {
+  public InvariantChecker(World world, IntFunction<CommandChecker> commands) {
     this.world = world;
-    this.raft = raft;
-    this.wal = wal;
+    this.plan = world.plan();
+    this.commands = commands;
     this.marks = world.marks();
-    for (int group : world.topology().groups().keySet()) {
-      logs.put(group, new GroupLogs(group, marks, node -> world.host(node).clock().nanoTime()));
-      applyCheckers.put(group, new ApplyChecker(group, marks, commands.apply(group)));
-    }
   }
 
   private GroupLogs logs(int group) {
-    return Objects.requireNonNull(logs.get(group));
+    return logs.computeIfAbsent(
+        group, _ -> new GroupLogs(group, marks, node -> world.host(node).clock().nanoTime()));
   }
 
   private ReplicaChecks replica(int node, int group) {
     return replicas
         .computeIfAbsent(group, id -> new TreeMap<>())
-        .computeIfAbsent(node, id -> new ReplicaChecks("n" + node + " of g" + group, raft, marks));
+        .computeIfAbsent(
+            node, id -> new ReplicaChecks("n" + node + " of g" + group, plan.raft(), marks));
   }
 
   @Override
@@ -192,32 +187,29 @@ public final class InvariantChecker implements RunObserver {
       throw new Violation(
           "replicas do not fail", "n%d of g%d: %s".formatted(node, group, view.failure()));
     }
+    CoreStatus status = view.status();
     ReplicaChecks replica = replica(node, group);
-    replica.noteIdentity(view.status());
-    GroupLogs log = logs(group);
-    boolean wasLeader = log.leads(node);
-    log.check(node, view, index -> replica.durability.truncatedAfter(index, view));
-    chains.check(node, group, view.status());
-    if (!wasLeader && view.status().role() == Role.LEADER) {
-      replica.candidacy.elected(node, view.status());
+    replica.noteIdentity(status);
+    boolean wasLeader = logs(group).leads(node);
+    boolean isLeader = status.role() == Role.LEADER;
+    logs(group).check(node, view, index -> replica.durability.truncatedAfter(index, view));
+    chains.check(node, group, status);
+    if (isLeader && !wasLeader) {
+      replica.candidacy.elected(node, status);
     }
     marks.hitIf(
-        wasLeader && host.diskFaults().isSlow() && view.status().role() != Role.LEADER,
-        Mark.SLOW_DISK_COST_THE_LEADERSHIP);
-    Membership membership = view.status().membership();
+        wasLeader && !isLeader && host.diskFaults().isSlow(), Mark.SLOW_DISK_COST_THE_LEADERSHIP);
+    Membership membership = status.membership();
     marks.hitIf(membership.isJoint(), Mark.JOINT_MEMBERSHIP);
     marks.hitIf(!membership.learners().isEmpty(), Mark.LEARNER);
     marks.hitIf(
-        view.status().role() == Role.LEADER && !membership.voters().contains(node),
-        Mark.LEADER_OUTSIDE_ITS_MEMBERSHIP);
+        isLeader && !membership.voters().contains(node), Mark.LEADER_OUTSIDE_ITS_MEMBERSHIP);
     marks.hitIf(
-        view.status().membershipStatus() == MembershipStatus.REMOVED,
-        Mark.REMOVED_REPLICA_STILL_RUNNING);
-    for (CoreStatus.PeerStatus peer : view.status().peers()) {
-      marks.hitIf(
-          view.status().lastIndex() - peer.matchIndex() > FAR_BEHIND, Mark.FOLLOWER_FAR_BEHIND);
+        status.membershipStatus() == MembershipStatus.REMOVED, Mark.REMOVED_REPLICA_STILL_RUNNING);
+    for (CoreStatus.PeerStatus peer : status.peers()) {
+      marks.hitIf(status.lastIndex() - peer.matchIndex() > FAR_BEHIND, Mark.FOLLOWER_FAR_BEHIND);
     }
-    world.trace().event(node, "state", view.status().term(), view.status().commitIndex(), group);
+    world.trace().event(node, "state", status.term(), status.commitIndex(), group);
   }
 
   private void checkBounds(Host host) {
@@ -228,9 +220,8 @@ public final class InvariantChecker implements RunObserver {
     }
     marks.hitIf(segments(host) > 3, Mark.LOG_OF_SEVERAL_SEGMENTS);
     for (int group : host.groups()) {
-      ReplicaView view = host.view(group);
-      if (view != null
-          && view.status().lastIndex() - view.status().base().index() > MAX_LOG_ENTRIES) {
+      CoreStatus status = host.status(group);
+      if (status != null && status.lastIndex() - status.base().index() > MAX_LOG_ENTRIES) {
         throw new Violation("logs are compacted", "n" + host.id() + " of g" + group);
       }
     }
@@ -387,7 +378,7 @@ public final class InvariantChecker implements RunObserver {
               .formatted(host.id(), group, machine.applied(), arrival.committedIndex()));
     }
     ReplicaView view = host.view(group);
-    if (view != null && !raft.leaseReads()) {
+    if (view != null && !plan.raft().leaseReads()) {
       replica(host.id(), group).rounds.checkRead(arrival, host.id(), view.status());
     }
   }
@@ -401,7 +392,7 @@ public final class InvariantChecker implements RunObserver {
     if (host.isDamaged()) {
       return;
     }
-    try (DurableImage image = new DurableImage(host, wal)) {
+    try (DurableImage image = new DurableImage(host, plan.wal())) {
       replica(host.id(), group).durability.check(image.hardState(group));
       if (index > 0 && !image.holds(group, index, term)) {
         throw new Violation(
@@ -468,7 +459,7 @@ public final class InvariantChecker implements RunObserver {
         holders++; // it may have had the entry before the damage
         continue;
       }
-      try (DurableImage image = new DurableImage(host, wal)) {
+      try (DurableImage image = new DurableImage(host, plan.wal())) {
         holders += image.holds(group, index, logs(group).committedTerm(index)) ? 1 : 0;
       }
     }
@@ -493,12 +484,10 @@ public final class InvariantChecker implements RunObserver {
 
   @Override
   public StateMachine watched(Host host, int group, StateMachine machine) {
-    return new CheckedStateMachine(
-        host.id(),
-        machine,
-        Objects.requireNonNull(applyCheckers.get(group)),
-        () -> latestMillis(group),
-        world);
+    ApplyChecker checker =
+        applyCheckers.computeIfAbsent(
+            group, _ -> new ApplyChecker(group, marks, commands.apply(group)));
+    return new CheckedStateMachine(host.id(), machine, checker, () -> latestMillis(group), world);
   }
 
   /**

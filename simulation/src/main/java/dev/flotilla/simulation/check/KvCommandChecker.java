@@ -1,9 +1,9 @@
 package dev.flotilla.simulation.check;
 
 import static dev.flotilla.simulation.world.Protobufs.oneLine;
+import static dev.flotilla.simulation.world.Protobufs.parse;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -70,13 +70,12 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void applied(CommittedEntry entry, List<byte[]> results)
-      throws InvalidProtocolBufferException {
+  public void applied(CommittedEntry entry, List<byte[]> results) {
     for (int i = 0; i < results.size(); i++) {
       checkCommand(
           entry.index(),
-          Command.parseFrom(entry.commands().get(i)),
-          CommandResult.parseFrom(results.get(i)));
+          parse(Command.parser(), entry.commands().get(i)),
+          parse(CommandResult.parser(), results.get(i)));
     }
   }
 
@@ -176,8 +175,8 @@ public final class KvCommandChecker implements CommandChecker {
 
   /** Checks the answer to a query: an expired key is absent, even before it is swept (H57). */
   @Override
-  public void queried(int node, byte[] result) throws InvalidProtocolBufferException {
-    QueryResult answer = QueryResult.parseFrom(result);
+  public void queried(int node, byte[] result) {
+    QueryResult answer = parse(QueryResult.parser(), result);
     if (answer.getExpiresAtMillis() != 0
         && answer.getExpiresAtMillis() <= answer.getClockMillis()) {
       throw new Violation(

@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.check;
 
 import static dev.flotilla.simulation.world.Protobufs.oneLine;
+import static dev.flotilla.simulation.world.Protobufs.parse;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
@@ -39,16 +39,15 @@ public final class MvccCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void applied(CommittedEntry entry, List<byte[]> results)
-      throws InvalidProtocolBufferException {
+  public void applied(CommittedEntry entry, List<byte[]> results) {
     long revision = model.revision();
     model.begin(entry.term(), entry.stampMillis());
     marks.hitIf(model.revision() > revision, Mark.STORE_LEASE_ENDED);
     for (int i = 0; i < results.size(); i++) {
       checkCommand(
           entry.index(),
-          Command.parseFrom(entry.commands().get(i)),
-          CommandResult.parseFrom(results.get(i)).toBuilder().clearMessage().build());
+          parse(Command.parser(), entry.commands().get(i)),
+          parse(CommandResult.parser(), results.get(i)).toBuilder().clearMessage().build());
     }
   }
 
@@ -94,8 +93,8 @@ public final class MvccCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void queried(int node, byte[] result) throws InvalidProtocolBufferException {
-    QueryResult answer = QueryResult.parseFrom(result);
+  public void queried(int node, byte[] result) {
+    QueryResult answer = parse(QueryResult.parser(), result);
     if (answer.getRevision() > model.revision()
         || answer.getCompactRevision() > model.compacted()) {
       throw new Violation(

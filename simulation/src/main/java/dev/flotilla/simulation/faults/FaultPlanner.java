@@ -14,23 +14,12 @@ import java.util.SplittableRandom;
  * of magnitude between runs (swarm testing, Groce et al., ISSTA 2012). This also finds errors that
  * only occur when another fault is absent.
  */
-public final class FaultPlanner {
+public record FaultPlanner(
+    SplittableRandom random, Topology topology, int fromMillis, int toMillis) {
   /**
    * Long enough for the leader's log to grow a tail, and for the others to elect another leader.
    */
   private static final int MIN_STRAND_MILLIS = 300;
-
-  private final SplittableRandom random;
-  private final Topology topology;
-  private final int fromMillis;
-  private final int toMillis;
-
-  public FaultPlanner(SplittableRandom random, Topology topology, int fromMillis, int toMillis) {
-    this.random = random;
-    this.topology = topology;
-    this.fromMillis = fromMillis;
-    this.toMillis = toMillis;
-  }
 
   /**
    * @param allowed the kinds that may be drawn

@@ -6,8 +6,8 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ChangeStage;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
+import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Membership;
-import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Topology;
@@ -18,23 +18,18 @@ import java.util.List;
  * Membership changes by operators. A group has at least three voters and at most as many as there
  * are nodes.
  */
-final class MemberChanges {
+record MemberChanges(World world) {
   private static final int MIN_VOTERS = 3;
   private static final int TIMEOUT_MILLIS = 4_000;
   private static final long RESTART_NANOS = 20_000_000L;
 
-  private final World world;
-
-  MemberChanges(World world) {
-    this.world = world;
-  }
-
-  void ask(Host leader, Fault fault) {
-    ReplicaView view = leader.view(fault.group());
-    if (view == null) {
+  void ask(Fault fault) {
+    Host leader = world.leader(fault.group());
+    CoreStatus status = world.leaderStatus(fault.group());
+    if (leader == null || status == null) {
       return;
     }
-    Membership membership = view.status().membership();
+    Membership membership = status.membership();
     List<Integer> voters = List.copyOf(membership.voters());
     List<Integer> others =
         world.hosts().stream().map(Host::id).filter(node -> !membership.contains(node)).toList();

@@ -1,9 +1,8 @@
 package dev.flotilla.simulation.faults;
 
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Membership;
-import dev.flotilla.raft.core.Role;
-import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.LinkConditions;
@@ -11,7 +10,6 @@ import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Injects faults and ends them after their duration. */
 public final class Nemesis {
@@ -61,9 +59,10 @@ public final class Nemesis {
   private void inject(Fault fault) {
     injected++;
     world.trace().event(0, fault.kind().name(), fault.forMillis(), fault.node(), fault.amount());
+    Host host = victim(fault);
     switch (fault.kind()) {
       case POWER_LOSS_OF_ALL -> {
-        world.hosts().forEach(host -> host.losePower(false));
+        world.hosts().forEach(each -> each.losePower(false));
         later(fault, () -> world.hosts().forEach(Host::start));
       }
       case PARTITION -> partition(fault, 0);
@@ -71,12 +70,7 @@ public final class Nemesis {
         world.network().setConditions(trouble(fault.amount()));
         later(fault, () -> world.network().setConditions(normalLinks));
       }
-      case MEMBERS -> {
-        Host leader = leader(fault.group());
-        if (leader != null) {
-          new MemberChanges(world).ask(leader, fault);
-        }
-      }
+      case MEMBERS -> new MemberChanges(world).ask(fault);
       case BALANCER_RESTART -> {
         List<Balancer> balancers = world.balancers();
         Balancer balancer = balancers.get(fault.node() % balancers.size());
@@ -87,12 +81,6 @@ public final class Nemesis {
           balancer.restart();
         }
       }
-      default -> inject(fault, victim(fault));
-    }
-  }
-
-  private void inject(Fault fault, Host host) {
-    switch (fault.kind()) {
       case KILL -> {
         host.kill();
         later(fault, host::start);
@@ -127,8 +115,6 @@ public final class Nemesis {
           damage(fault, host, () -> host.flipBit(world.random().roll(fault.amount(), 3)));
       case WALL_JUMP -> host.clock().jumpWall(fault.amount() * 1_000L);
       case TRANSFER -> transfer(fault, host);
-      case POWER_LOSS_OF_ALL, PARTITION, LINK_TROUBLE, BALANCER_RESTART, MEMBERS ->
-          throw new IllegalArgumentException(fault.kind() + " has no single victim");
     }
   }
 
@@ -149,19 +135,18 @@ public final class Nemesis {
 
   /** Whether the group has a settled membership that all its members know. */
   private boolean isSettled(int group) {
-    Host leader = leader(group);
-    ReplicaView view = leader == null ? null : leader.view(group);
-    if (view == null || !view.status().membershipSettled()) {
+    CoreStatus leader = world.leaderStatus(group);
+    if (leader == null || !leader.membershipSettled()) {
       return false;
     }
-    Membership membership = view.status().membership();
+    Membership membership = leader.membership();
     return membership.learners().isEmpty()
         && membership.voters().stream()
             .allMatch(node -> {
-              ReplicaView member = world.host(node).view(group);
+              CoreStatus member = world.host(node).status(group);
               return member != null
-                  && membership.incarnationOf(node) == member.status().incarnation()
-                  && member.status().membership().equals(membership);
+                  && membership.incarnationOf(node) == member.incarnation()
+                  && member.membership().equals(membership);
             });
   }
 
@@ -170,22 +155,8 @@ public final class Nemesis {
     if (fault.node() != 0) {
       return world.host(fault.node());
     }
-    Host leader = leader(fault.group());
+    Host leader = world.leader(fault.group());
     return leader != null ? leader : world.host(world.hostsOf(fault.group()).first());
-  }
-
-  private @Nullable Host leader(int group) {
-    Host leader = null;
-    long term = -1;
-    for (int node : world.hostsOf(group)) {
-      Host host = world.host(node);
-      ReplicaView view = host.view(group);
-      if (view != null && view.status().role() == Role.LEADER && view.status().term() > term) {
-        term = view.status().term();
-        leader = host;
-      }
-    }
-    return leader;
   }
 
   private void later(Fault fault, Runnable undo) {

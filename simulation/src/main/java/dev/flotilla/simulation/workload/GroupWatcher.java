@@ -16,6 +16,9 @@ import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BiFunction;
+import java.util.function.LongPredicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,23 +26,21 @@ import org.jspecify.annotations.Nullable;
  * once and in order, and that no revision is split across pages.
  */
 final class GroupWatcher {
-  /** Provides the expected events. */
-  interface Expectation {
-    /** The events of the watched keys at revisions [from, next). */
-    List<Event> events(long from, long next);
-
-    /** Removes the fields of a received event that are not compared. */
-    default Event seen(Event event) {
-      return event;
-    }
-
-    /** Whether a replica may report this revision as compacted. */
-    boolean mayBeForgotten(long revision);
-
-    Mark awaited();
-
-    Mark missed();
-  }
+  /**
+   * What a watcher must see.
+   *
+   * @param events the events of the watched keys at revisions [from, next)
+   * @param compared removes the fields of a received event that are not compared
+   * @param mayBeForgotten whether a replica may report a revision as compacted
+   * @param awaited hit when a long poll is answered
+   * @param missed hit when a revision is reported as compacted
+   */
+  record Expectation(
+      BiFunction<Long, Long, List<Event>> events,
+      UnaryOperator<Event> compared,
+      LongPredicate mayBeForgotten,
+      Mark awaited,
+      Mark missed) {}
 
   private static final int TIMEOUT_MILLIS = 800;
   private static final int LAST_ATTEMPTS = 12;
@@ -128,7 +129,7 @@ final class GroupWatcher {
 
   private void check(QueryResult result) {
     if (result.getStatus() == Status.STATUS_COMPACTED) {
-      if (!expected.mayBeForgotten(position)) {
+      if (!expected.mayBeForgotten.test(position)) {
         throw new Violation(
             "only compacted history is refused", "revision " + position + ": " + result);
       }
@@ -137,10 +138,10 @@ final class GroupWatcher {
       return;
     }
     EventPage page = result.getEvents();
-    List<Event> wanted = expected.events(position, page.getNextRevision());
+    List<Event> wanted = expected.events.apply(position, page.getNextRevision());
     if (page.getNextRevision() < position
         || page.getNextOffset() != 0
-        || !page.getEventsList().stream().map(expected::seen).toList().equals(wanted)) {
+        || !page.getEventsList().stream().map(expected.compared).toList().equals(wanted)) {
       throw new Violation(
           "a watcher gets every event once, in order, and revisions whole",
           "from %d: %s, not %s".formatted(position, result, wanted));

@@ -10,7 +10,6 @@ import dev.flotilla.history.History;
 import dev.flotilla.history.LinearizabilityChecker;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.history.Verdict;
-import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.simulation.check.KvCommandChecker;
 import dev.flotilla.simulation.world.Balancer;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 
 /** Clients of the sharded store, and the history that they record. */
 public final class KvWorkload extends Workload {
@@ -30,75 +30,60 @@ public final class KvWorkload extends Workload {
   /** The keys that do not expire. */
   private static final ByteString WATCHED = ByteString.copyFromUtf8("key-");
 
-  private record ShardEvents(KvCommandChecker checker) implements GroupWatcher.Expectation {
-    @Override
-    public List<Event> events(long from, long next) {
-      return checker.changes(WATCHED, from, next);
-    }
-
-    /**
-     * Ignores the key's revision, which is tested separately: a delete that returns the old value
-     * does not report the new revision.
-     */
-    @Override
-    public Event seen(Event event) {
-      return event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build();
-    }
-
-    /** Always true: a replica loses its change history on restart. */
-    @Override
-    public boolean mayBeForgotten(long revision) {
-      return true;
-    }
-
-    @Override
-    public Mark awaited() {
-      return Mark.CHANGES_AWAITED;
-    }
-
-    @Override
-    public Mark missed() {
-      return Mark.CHANGES_FORGOTTEN;
-    }
-  }
-
   private final WorkloadPlan plan;
   private final Recorder recorder;
   private final List<SimulatedClient> clients = new ArrayList<>();
-  private final Map<Integer, KvCommandChecker> checkers;
+  private final Map<Integer, KvCommandChecker> checkers = new TreeMap<>();
   private final Recorder.Worker finalReader;
   private int finalReadsLeft;
   private String progress = "at nothing";
 
-  /**
-   * @param leases whether lease reads are enabled
-   */
-  public KvWorkload(
-      World world, WorkloadPlan plan, boolean leases, Map<Integer, KvCommandChecker> checkers) {
+  public KvWorkload(World world, WorkloadPlan plan) {
     super(world);
     this.plan = plan;
-    this.checkers = checkers;
     this.recorder =
         new Recorder(
             () -> world.timeline().nowNanos(),
             new Recorder.Bounds(plan.clients() + FINAL_READERS, 400));
-    Operations operations = new Operations(plan, recorder, leases);
+    Operations operations = new Operations(plan, recorder, world.plan().raft().leaseReads());
     ReadsCheck reads = new ReadsCheck(world::report);
     for (int i = 0; i < plan.clients(); i++) {
       clients.add(
           new SimulatedClient(
               world, plan, operations, recorder.worker(), reads, world.randomStream(9_000 + i, 0)));
     }
-    checkers.forEach((group, checker) ->
-        watchers.add(
-            new GroupWatcher(
-                world,
-                group,
-                new ShardEvents(checker),
-                world.randomStream(9_500 + group, 0),
-                WATCHED,
-                KeyInterval.afterPrefix(WATCHED))));
+    KvCommandChecker.SlotOwners owners = new KvCommandChecker.SlotOwners();
+    for (int group : world.groups()) {
+      KvCommandChecker checker = new KvCommandChecker(group, world.marks(), owners);
+      checkers.put(group, checker);
+      SplittableRandom random = world.randomStream(9_500 + group, 0);
+      watchers.add(
+          new GroupWatcher(
+              world,
+              group,
+              expectation(checker),
+              random,
+              WATCHED,
+              KeyInterval.afterPrefix(WATCHED)));
+    }
     this.finalReader = recorder.worker();
+  }
+
+  private static GroupWatcher.Expectation expectation(KvCommandChecker checker) {
+    return new GroupWatcher.Expectation(
+        (from, next) -> checker.changes(WATCHED, from, next),
+        // The key's revision is tested separately: a delete that returns the old value does not
+        // report the new revision.
+        event -> event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build(),
+        // A replica loses its change history on restart.
+        _ -> true,
+        Mark.CHANGES_AWAITED,
+        Mark.CHANGES_FORGOTTEN);
+  }
+
+  @Override
+  public KvCommandChecker checker(int group) {
+    return Objects.requireNonNull(checkers.get(group));
   }
 
   @Override
@@ -108,7 +93,7 @@ public final class KvWorkload extends Workload {
 
   @Override
   public void beginFinalRead() {
-    watchers.forEach(GroupWatcher::beginFinalRead);
+    super.beginFinalRead();
     finalReadsLeft = plan.keys();
     readFrom(0);
   }
@@ -119,7 +104,7 @@ public final class KvWorkload extends Workload {
   }
 
   private boolean hasCaughtUp(GroupWatcher watcher) {
-    return watcher.position() > Objects.requireNonNull(checkers.get(watcher.group)).lastChange();
+    return watcher.position() > checker(watcher.group).lastChange();
   }
 
   @Override

@@ -2,7 +2,6 @@ package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.client.v1.Request;
-import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.simulation.check.MvccCommandChecker;
 import dev.flotilla.simulation.model.MvccModel;
 import dev.flotilla.simulation.model.MvccRequests;
@@ -16,22 +15,23 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /** Clients and watchers of the MVCC store. Each uses a single group. */
 public final class MvccWorkload extends Workload {
   private static final int WATCHERS = 2;
 
-  private final Map<Integer, MvccCommandChecker> checkers;
+  private final Map<Integer, MvccCommandChecker> checkers = new TreeMap<>();
   private final List<MvccClient> clients = new ArrayList<>();
   private final Map<Integer, MvccClient> lastReaders = new TreeMap<>();
 
   /** The revision that watchers must reach in the end, by group. */
   private final Map<Integer, Long> lastRevisions = new TreeMap<>();
 
-  public MvccWorkload(World world, WorkloadPlan plan, Map<Integer, MvccCommandChecker> checkers) {
+  public MvccWorkload(World world, WorkloadPlan plan) {
     super(world);
-    this.checkers = checkers;
-    List<Integer> groups = List.copyOf(world.topology().groups().keySet());
+    List<Integer> groups = List.copyOf(world.groups());
+    groups.forEach(group -> checkers.put(group, new MvccCommandChecker(group, world.marks())));
     Map<Integer, MvccClient.Known> known = new TreeMap<>();
     for (int i = 0; i < plan.clients() + groups.size(); i++) {
       int group = groups.get(i % groups.size());
@@ -40,7 +40,7 @@ public final class MvccWorkload extends Workload {
               world,
               group,
               plan,
-              model(group),
+              checker(group).model(),
               known.computeIfAbsent(group, _ -> new MvccClient.Known()),
               world.randomStream(9_000 + i, 1));
       if (i < plan.clients()) {
@@ -56,37 +56,25 @@ public final class MvccWorkload extends Workload {
         SplittableRandom own = random.split();
         ByteString key = i == 0 ? ByteString.EMPTY : generator.key();
         ByteString rangeEnd = i == 0 ? ByteString.EMPTY : MvccRequests.ALL;
-        StoreEvents expected = new StoreEvents(model(group), key, rangeEnd);
+        GroupWatcher.Expectation expected = expectation(checker(group).model(), key, rangeEnd);
         watchers.add(new GroupWatcher(world, group, expected, own, key, rangeEnd));
       }
     }
   }
 
-  private MvccModel model(int group) {
-    return Objects.requireNonNull(checkers.get(group)).model();
+  private static GroupWatcher.Expectation expectation(
+      MvccModel model, ByteString key, ByteString rangeEnd) {
+    return new GroupWatcher.Expectation(
+        (from, next) -> model.events(from, next, key, rangeEnd),
+        UnaryOperator.identity(),
+        revision -> revision < model.compacted(),
+        Mark.NEWS_AWAITED,
+        Mark.WATCH_OUTRUN_BY_COMPACTION);
   }
 
-  private record StoreEvents(MvccModel model, ByteString key, ByteString rangeEnd)
-      implements GroupWatcher.Expectation {
-    @Override
-    public List<Event> events(long from, long next) {
-      return model.events(from, next, key, rangeEnd);
-    }
-
-    @Override
-    public boolean mayBeForgotten(long revision) {
-      return revision < model.compacted();
-    }
-
-    @Override
-    public Mark awaited() {
-      return Mark.NEWS_AWAITED;
-    }
-
-    @Override
-    public Mark missed() {
-      return Mark.WATCH_OUTRUN_BY_COMPACTION;
-    }
+  @Override
+  public MvccCommandChecker checker(int group) {
+    return Objects.requireNonNull(checkers.get(group));
   }
 
   @Override
@@ -96,11 +84,11 @@ public final class MvccWorkload extends Workload {
 
   @Override
   public void beginFinalRead() {
-    watchers.forEach(GroupWatcher::beginFinalRead);
+    super.beginFinalRead();
     lastReaders.forEach((group, reader) ->
         reader.read(
             MvccRequests.everything().build(),
-            () -> lastRevisions.put(group, model(group).revision())));
+            () -> lastRevisions.put(group, checker(group).model().revision())));
   }
 
   @Override

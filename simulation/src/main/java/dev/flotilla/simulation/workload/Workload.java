@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.workload;
 
+import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -19,6 +20,9 @@ public abstract sealed class Workload permits KvWorkload, MvccWorkload {
   }
 
   abstract List<? extends SequentialClient> clients();
+
+  /** Checks the results of a group's state machines. */
+  public abstract CommandChecker checker(int group);
 
   public final void start() {
     clients().forEach(SequentialClient::think);
@@ -51,7 +55,9 @@ public abstract sealed class Workload permits KvWorkload, MvccWorkload {
   abstract Runnable burstWrite(Balancer balancer, int number, SplittableRandom random);
 
   /** Starts the final read of all keys. */
-  public abstract void beginFinalRead();
+  public void beginFinalRead() {
+    watchers.forEach(GroupWatcher::beginFinalRead);
+  }
 
   public abstract boolean isFinalReadComplete();
 

@@ -4,6 +4,9 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.raft.NodeEnvironment;
+import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.SeededStreams;
@@ -18,6 +21,7 @@ import dev.flotilla.raft.transport.CurrentMembers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -28,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 public final class Host {
   /** The thread that runs the event loop. */
   public static final String LOOP = "loop";
+
+  private static final int MAX_COMMAND_BYTES = 4 << 10;
 
   /** One node process. */
   private record NodeProcess(
@@ -41,6 +47,7 @@ public final class Host {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDisk diskFaults = new HostDisk(this);
   private final HostClock clock;
+  private final World.MachineFactory machines;
   private final Map<Integer, StateMachine> stateMachines = new TreeMap<>();
   private @Nullable NodeProcess process;
   private int startCount;
@@ -51,12 +58,14 @@ public final class Host {
   private boolean spaceLimited;
   private boolean damaged;
 
+  /** Whether the disk was ever wiped. Such a node must not bootstrap its groups again (H50). */
   private boolean lostDisk;
 
-  Host(World world, int id, HostClock clock) {
+  Host(World world, int id, HostClock clock, World.MachineFactory machines) {
     this.world = world;
     this.id = id;
     this.clock = clock;
+    this.machines = machines;
     disk.setFaults(diskFaults);
   }
 
@@ -95,15 +104,13 @@ public final class Host {
     return process == null ? null : process.runtime().loop().view(group);
   }
 
-  public @Nullable StateMachine stateMachine(int group) {
-    return process == null ? null : stateMachines.get(group);
+  public @Nullable CoreStatus status(int group) {
+    ReplicaView view = view(group);
+    return view == null ? null : view.status();
   }
 
-  /** Wraps a state machine, so that the observer checks its calls. */
-  public StateMachine instrument(int group, StateMachine machine) {
-    StateMachine watched = world.observer().watched(this, group, machine);
-    stateMachines.put(group, watched);
-    return watched;
+  public @Nullable StateMachine stateMachine(int group) {
+    return process == null ? null : stateMachines.get(group);
   }
 
   public NodeRuntime runtime() {
@@ -130,11 +137,6 @@ public final class Host {
 
   public void setDamaged(boolean damaged) {
     this.damaged = damaged;
-  }
-
-  /** Whether the disk was ever wiped. Such a node must not bootstrap its groups again (H50). */
-  public boolean hasLostDisk() {
-    return lostDisk;
   }
 
   void storageFailed() {
@@ -234,13 +236,13 @@ public final class Host {
     try {
       runtime =
           NodeRecovery.recover(
-              world.settings().nodeOptions(id),
+              world.plan().nodeOptions(id),
               new NodeEnvironment(
                   clock,
                   disk,
                   port,
                   new SeededStreams(world.random().roll(id, generation) ^ startCount)),
-              world.settings().replicas(this),
+              groups().stream().map(this::replica).toList(),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
     } catch (HostDisk.PowerCut e) {
@@ -277,8 +279,25 @@ public final class Host {
     threads.forEach(SimulatedThread::wake);
   }
 
+  private ReplicaSpec replica(int group) {
+    SortedSet<Integer> founders = world.topology().members(group);
+    return new ReplicaSpec(
+        group,
+        "g" + group,
+        // Empty for a node that joins later.
+        founders.contains(id) ? Membership.ofVoters(founders) : Membership.EMPTY,
+        !lostDisk,
+        MAX_COMMAND_BYTES,
+        directory -> {
+          StateMachine machine =
+              world.observer().watched(this, group, machines.open(this, group, directory));
+          stateMachines.put(group, machine);
+          return machine;
+        });
+  }
+
   private void startLater() {
-    world.timeline().after(world.settings().restartNanos(), this::start);
+    world.afterMillis(world.plan().restartMillis(), this::start);
   }
 
   /** Kills the process. Everything it wrote stays. */
@@ -303,19 +322,13 @@ public final class Host {
     setFreeBytes(-1);
     damaged = true;
     lostDisk = true;
-    withoutDiskFaults(this::deleteEverything);
-    world.trace().event(id, "wipe", 0, 0, 0);
-  }
-
-  private void deleteEverything() {
-    try {
+    changeDisk(() -> {
       for (String name : disk.list("")) {
         disk.deleteRecursively(name);
       }
       disk.syncDirectory("");
-    } catch (IOException e) {
-      throw new IllegalStateException("wiping a simulated disk", e);
-    }
+    });
+    world.trace().note(id, "wipe");
   }
 
   /**
@@ -327,7 +340,7 @@ public final class Host {
     // Skips a log that is not sealed: damage in its tail would look like a torn write.
     boolean sealed = process != null && process.runtime().loop().isLogSealed();
     kill();
-    withoutDiskFaults(this::syncAllFiles);
+    changeDisk(this::syncAllFiles);
     List<Map.Entry<String, Long>> files =
         disk.files().entrySet().stream()
             .filter(file -> file.getValue() > 0)
@@ -339,25 +352,32 @@ public final class Host {
     Map.Entry<String, Long> file = files.get((int) DeterministicRandom.below(roll, files.size()));
     long at = DeterministicRandom.below(DeterministicRandom.next(roll), file.getValue());
     damaged = true;
-    try {
-      disk.flipBit(file.getKey(), at, (int) DeterministicRandom.below(roll >>> 7, 8));
-    } catch (IOException e) {
-      throw new IllegalStateException("damaging a simulated disk", e);
-    }
+    changeDisk(
+        () -> disk.flipBit(file.getKey(), at, (int) DeterministicRandom.below(roll >>> 7, 8)));
     world.trace().event(id, "bit flipped in " + file.getKey(), at, file.getValue(), 0);
   }
 
   /** Syncs all files. On a real machine, background write-back happens long before bit rot. */
-  private void syncAllFiles() {
-    try {
-      for (String path : disk.files().keySet()) {
-        try (DiskFile file = disk.open(path, Disk.OpenMode.READ_WRITE)) {
-          file.sync();
-        }
+  private void syncAllFiles() throws IOException {
+    for (String path : disk.files().keySet()) {
+      try (DiskFile file = disk.open(path, Disk.OpenMode.READ_WRITE)) {
+        file.sync();
       }
-    } catch (IOException e) {
-      throw new IllegalStateException("writing back a simulated disk", e);
     }
+  }
+
+  private interface DiskChange {
+    void run() throws IOException;
+  }
+
+  private void changeDisk(DiskChange change) {
+    withoutDiskFaults(() -> {
+      try {
+        change.run();
+      } catch (IOException e) {
+        throw new IllegalStateException("changing a simulated disk", e);
+      }
+    });
   }
 
   private void crashDisk() {

@@ -14,8 +14,12 @@ public final class Protobufs {
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("what was sent cannot be read", e);
+      throw new Violation("messages can be read", e.toString(), e);
     }
+  }
+
+  public static <T> T parse(Parser<T> parser, byte[] bytes) {
+    return parse(parser, ByteString.copyFrom(bytes));
   }
 
   public static String oneLine(Message message) {

@@ -39,7 +39,7 @@ final class SimulatedThread {
     long roll = host.world().random().roll(randomStream, wakes++);
     schedule(
         host.world().timeline().nowNanos()
-            + DeterministicRandom.below(roll, host.world().settings().maxWakeDelayNanos()));
+            + DeterministicRandom.below(roll, host.world().plan().maxWakeDelayNanos()));
   }
 
   void end() {

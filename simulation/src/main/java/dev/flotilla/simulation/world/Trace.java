@@ -20,12 +20,7 @@ public final class Trace {
    * @param what a constant, or readable text
    */
   public record Event(
-      long atNanos, long number, int endpoint, String what, long a, long b, long c) {
-    @Override
-    public String toString() {
-      return "%10.3f ms  %-5s %s %d %d %d".formatted(atNanos / 1e6, name(endpoint), what, a, b, c);
-    }
-  }
+      long atNanos, long number, int endpoint, String what, long a, long b, long c) {}
 
   private final Timeline timeline;
   private final Map<Integer, ArrayDeque<Event>> last = new TreeMap<>();

@@ -1,11 +1,15 @@
 package dev.flotilla.simulation.world;
 
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.env.Transport;
+import dev.flotilla.raft.fsm.StateMachine;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -22,11 +26,16 @@ public final class World {
   /** Time until peers notice a closed connection. */
   private static final long NOTICE_NANOS = 300_000;
 
+  /** Opens the state machine of a host's replica. */
+  @FunctionalInterface
+  public interface MachineFactory {
+    StateMachine open(Host host, int group, String directory);
+  }
+
   private final Timeline timeline = new Timeline();
   private final Trace trace = new Trace(timeline);
   private final DeterministicRandom random;
-  private final Topology topology;
-  private final WorldSettings settings;
+  private final ClusterPlan plan;
   private final SimulatedNetwork network;
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
   private final SortedMap<Integer, SortedSet<Integer>> hosting = new TreeMap<>();
@@ -36,16 +45,17 @@ public final class World {
   private @Nullable Violation violation;
 
   public World(
-      long seed, Topology topology, WorldSettings settings, Function<World, RunObserver> observer) {
+      long seed, ClusterPlan plan, MachineFactory machines, Function<World, RunObserver> observer) {
     this.random = new DeterministicRandom(seed);
-    this.topology = topology;
-    this.settings = settings;
+    this.plan = plan;
     this.network = new SimulatedNetwork(timeline, random, marks);
+    Topology topology = plan.topology();
     topology.groups().forEach((group, nodes) -> hosting.put(group, new TreeSet<>(nodes)));
     for (int id = 1; id <= topology.nodes(); id++) {
       long origin = DeterministicRandom.below(random.roll(id, -1), 1L << 50);
-      hosts.put(
-          id, new Host(this, id, new HostClock(timeline, origin, settings.driftPerMillion(id))));
+      long maxDrift = plan.driftPerMillion();
+      long drift = DeterministicRandom.below(random.roll(77, id), 2 * maxDrift + 1) - maxDrift;
+      hosts.put(id, new Host(this, id, new HostClock(timeline, origin, drift), machines));
     }
     this.observer = observer.apply(this);
     for (int i = 0; i < topology.balancers(); i++) {
@@ -100,7 +110,11 @@ public final class World {
   }
 
   public Topology topology() {
-    return topology;
+    return plan.topology();
+  }
+
+  public Set<Integer> groups() {
+    return hosting.keySet();
   }
 
   /** The nodes that host a replica of the group, whether or not it is a member. */
@@ -113,6 +127,26 @@ public final class World {
         .filter(group -> group.getValue().contains(node))
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  /** The host that leads the group in the newest term; null if none leads it. */
+  public @Nullable Host leader(int group) {
+    Host leader = null;
+    long term = -1;
+    for (int node : hostsOf(group)) {
+      CoreStatus status = host(node).status(group);
+      if (status != null && status.role() == Role.LEADER && status.term() > term) {
+        term = status.term();
+        leader = host(node);
+      }
+    }
+    return leader;
+  }
+
+  /** The status of the group's {@link #leader}. */
+  public @Nullable CoreStatus leaderStatus(int group) {
+    Host leader = leader(group);
+    return leader == null ? null : leader.status(group);
   }
 
   /** From its next start on, the node hosts a replica that waits to be added to the group. */
@@ -136,8 +170,8 @@ public final class World {
     return balancers;
   }
 
-  WorldSettings settings() {
-    return settings;
+  public ClusterPlan plan() {
+    return plan;
   }
 
   RunObserver observer() {

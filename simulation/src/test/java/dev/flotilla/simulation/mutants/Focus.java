@@ -8,6 +8,7 @@ import dev.flotilla.simulation.Scenarios;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
@@ -240,11 +241,11 @@ enum Focus {
     Sketch(long seed) {
       drawn = Scenarios.draw(seed, Scenarios.Profile.SWARM);
       random = new SplittableRandom(seed ^ 0x5eed);
-      raft = drawn.raft();
+      raft = drawn.cluster().raft();
       leases(raft.leaseReads());
-      limits = drawn.limits();
+      limits = drawn.cluster().limits();
       workload = drawn.workload();
-      snapshots = drawn.snapshots();
+      snapshots = drawn.cluster().snapshots();
     }
 
     Sketch nodes(int few, int many) {
@@ -432,21 +433,17 @@ enum Focus {
         groups.put(group, members);
       }
       faults.sort(Comparator.comparingInt(Fault::atMillis));
-      return new Scenario(
-          drawn.seed(),
-          store,
-          new Topology(nodes + spare, groups, balancers),
-          raft,
-          drawn.wal(),
-          limits,
-          snapshots,
-          links,
-          workload,
-          faults,
-          CHAOS_MILLIS,
-          drawn.driftPerMillion(),
-          drawn.maxWakeDelayNanos(),
-          drawn.restartMillis());
+      ClusterPlan cluster =
+          new ClusterPlan(
+              new Topology(nodes + spare, groups, balancers),
+              raft,
+              drawn.cluster().wal(),
+              limits,
+              snapshots,
+              drawn.cluster().driftPerMillion(),
+              drawn.cluster().maxWakeDelayNanos(),
+              drawn.cluster().restartMillis());
+      return new Scenario(drawn.seed(), store, cluster, links, workload, faults, CHAOS_MILLIS);
     }
   }
 }
