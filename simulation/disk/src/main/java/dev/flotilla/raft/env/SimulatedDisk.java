@@ -98,22 +98,33 @@ public final class SimulatedDisk implements Disk {
   public synchronized void crash(RandomGenerator random) {
     generation++;
     root.crash(random, tearWholeSectors);
-    usedBytes = root.linkAll();
+    linkAll();
   }
 
   /** Cuts the power and loses everything unsynced. */
   public synchronized void crashLosingAllUnsynced() {
     generation++;
     root.dropUnsynced();
-    usedBytes = root.linkAll();
+    linkAll();
   }
 
   /** A copy of the disk that contains only what is durable now. */
   public synchronized SimulatedDisk durableImage() {
     SimulatedDisk image = new SimulatedDisk();
     image.root = root.copyDurable();
-    image.usedBytes = image.root.linkAll();
+    image.linkAll();
     return image;
+  }
+
+  /** After a power loss, the files that have a name are the ones that take space. */
+  private void linkAll() {
+    usedBytes = 0;
+    root.forEachFile(
+        "",
+        (_, file) -> {
+          file.link();
+          usedBytes += file.size();
+        });
   }
 
   /** Simulates bit rot: flips a bit of a file, both in the cache and on disk. */
@@ -131,7 +142,7 @@ public final class SimulatedDisk implements Disk {
 
   /** Evicts clean bytes from the page cache. Reads then show lost and misdirected writes. */
   public synchronized void dropCaches() {
-    root.evict();
+    root.forEachFile("", (_, file) -> file.evict());
   }
 
   public synchronized byte[] content(String path) throws IOException {
@@ -146,7 +157,7 @@ public final class SimulatedDisk implements Disk {
   /** The paths of all files, ascending, with their sizes in bytes. */
   public synchronized SortedMap<String, Long> files() {
     SortedMap<String, Long> files = new TreeMap<>();
-    root.collectFiles("", files);
+    root.forEachFile("", (path, file) -> files.put(path, (long) file.size()));
     return files;
   }
 

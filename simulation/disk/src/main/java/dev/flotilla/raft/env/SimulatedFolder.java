@@ -4,8 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
@@ -16,8 +17,8 @@ final class SimulatedFolder implements SimulatedNode {
   private final TreeMap<String, SimulatedNode> current = new TreeMap<>();
   private final TreeMap<String, SimulatedNode> durable = new TreeMap<>();
 
-  /** Each change is atomic. It sets names, or removes those with an empty value. */
-  private final List<SortedMap<String, Optional<SimulatedNode>>> pending = new ArrayList<>();
+  /** Changes of names. Each is atomic. */
+  private final List<Consumer<Map<String, SimulatedNode>>> pending = new ArrayList<>();
 
   Optional<SimulatedNode> get(String name) {
     return Optional.ofNullable(current.get(name));
@@ -32,31 +33,31 @@ final class SimulatedFolder implements SimulatedNode {
   }
 
   void set(String name, SimulatedNode node) {
-    change(new TreeMap<>(Map.of(name, Optional.of(node))));
+    change(names -> names.put(name, node));
   }
 
   void remove(String name) {
-    change(new TreeMap<>(Map.of(name, Optional.empty())));
+    change(names -> names.remove(name));
   }
 
   void rename(String from, String to, SimulatedNode node) {
-    TreeMap<String, Optional<SimulatedNode>> both = new TreeMap<>();
-    both.put(from, Optional.empty());
-    both.put(to, Optional.of(node));
-    change(both);
+    change(names -> {
+      names.remove(from);
+      names.put(to, node);
+    });
   }
 
   void sync() {
-    pending.forEach(change -> apply(change, durable));
+    pending.forEach(change -> change.accept(durable));
     pending.clear();
   }
 
   @Override
   public void crash(RandomGenerator random, boolean wholeSectors) {
     double chance = random.nextDouble();
-    for (SortedMap<String, Optional<SimulatedNode>> change : pending) {
+    for (Consumer<Map<String, SimulatedNode>> change : pending) {
       if (random.nextDouble() < chance) {
-        apply(change, durable);
+        change.accept(durable);
       }
     }
     resetToDurable();
@@ -77,21 +78,12 @@ final class SimulatedFolder implements SimulatedNode {
     return copy;
   }
 
-  @Override
-  public long linkAll() {
-    return current.values().stream().mapToLong(SimulatedNode::linkAll).sum();
-  }
-
-  @Override
-  public void evict() {
-    current.values().forEach(SimulatedNode::evict);
-  }
-
-  void collectFiles(String prefix, SortedMap<String, Long> files) {
+  /** Visits all files below this folder, with their paths. */
+  void forEachFile(String prefix, BiConsumer<String, SimulatedInode> visit) {
     current.forEach((name, node) -> {
       switch (node) {
-        case SimulatedFolder folder -> folder.collectFiles(prefix + name + "/", files);
-        case SimulatedInode file -> files.put(prefix + name, (long) file.size());
+        case SimulatedFolder folder -> folder.forEachFile(prefix + name + "/", visit);
+        case SimulatedInode file -> visit.accept(prefix + name, file);
       }
     });
   }
@@ -102,19 +94,8 @@ final class SimulatedFolder implements SimulatedNode {
     current.putAll(durable);
   }
 
-  private void change(SortedMap<String, Optional<SimulatedNode>> change) {
-    apply(change, current);
+  private void change(Consumer<Map<String, SimulatedNode>> change) {
+    change.accept(current);
     pending.add(change);
-  }
-
-  private static void apply(
-      SortedMap<String, Optional<SimulatedNode>> change, SortedMap<String, SimulatedNode> names) {
-    change.forEach((name, node) -> {
-      if (node.isPresent()) {
-        names.put(name, node.get());
-      } else {
-        names.remove(name);
-      }
-    });
   }
 }

@@ -55,10 +55,8 @@ final class SimulatedInode implements SimulatedNode {
     linked = false;
   }
 
-  @Override
-  public long linkAll() {
+  void link() {
     linked = true;
-    return size;
   }
 
   int read(long position, ByteBuffer into) throws IOException {
@@ -162,8 +160,8 @@ final class SimulatedInode implements SimulatedNode {
     }
   }
 
-  @Override
-  public void evict() {
+  /** Evicts clean bytes from the cache, so that reads return the durable bytes. */
+  void evict() {
     for (int sector = diverged.nextSetBit(0);
         sector >= 0;
         sector = diverged.nextSetBit(sector + 1)) {

@@ -10,10 +10,4 @@ sealed interface SimulatedNode permits SimulatedFolder, SimulatedInode {
   void dropUnsynced();
 
   SimulatedNode copyDurable();
-
-  /** Marks all files as linked. Returns their total size. */
-  long linkAll();
-
-  /** Evicts clean bytes from the cache, so that reads return the durable bytes. */
-  void evict();
 }
