@@ -397,6 +397,7 @@ public final class Host {
       return;
     }
     process = null;
+    pausedUntilNanos = 0;
     ending.threads().forEach(SimulatedThread::end);
     world.trace().event(id, reason, ending.generation(), 0, 0);
     world.observer().ended(this, reason);
