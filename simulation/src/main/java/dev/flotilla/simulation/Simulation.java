@@ -51,7 +51,7 @@ public final class Simulation {
         new World(
             scenario.seed(),
             scenario.cluster(),
-            new StateMachines(scenario),
+            new SimulatedStateMachines(scenario),
             observed -> new InvariantChecker(observed, this::checker));
     this.workload =
         switch (scenario.store()) {

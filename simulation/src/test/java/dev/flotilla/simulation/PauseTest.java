@@ -17,7 +17,7 @@ final class PauseTest {
       new World(
           scenario.seed(),
           scenario.cluster(),
-          new StateMachines(scenario),
+          new SimulatedStateMachines(scenario),
           observed ->
               new InvariantChecker(
                   observed, group -> new KvCommandChecker(group, new Marks(), owners)));

@@ -195,7 +195,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     WatchCreateRequest request =
         received.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
     Consumer<MvccAnswer.Read> answer =
-        call.permit().tryHold(bytes(request))
+        call.permit().watches().tryAdd(bytes(request))
             ? now -> create(request, now)
             : now -> refuse(store.header(now), "too many watches of one caller");
     loop.execute(() -> withState(answer.andThen(_ -> requestNext())));
@@ -233,7 +233,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     KeyInterval interval = KeyInterval.of(key, request.getRangeEnd());
     String refusal = refusal(request, interval);
     if (refusal != null) {
-      call.permit().release(bytes(request));
+      call.permit().watches().release(bytes(request));
       refuse(header, refusal);
       return;
     }
@@ -303,7 +303,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private void forget(Watch watch) {
     feed.remove(watch);
     watches.remove(watch.id);
-    call.permit().release(bytes(watch.request));
+    call.permit().watches().release(bytes(watch.request));
   }
 
   /**

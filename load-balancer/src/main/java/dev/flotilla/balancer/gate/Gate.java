@@ -29,6 +29,10 @@ public final class Gate {
   final ValueReader values;
   final RequestBudget requests;
   final MemoryBudget memory;
+
+  /** Apart from {@link #memory}, so that a burst of large values refuses no watch. */
+  final MemoryBudget watchMemory;
+
   final BulkPacer pacer = new BulkPacer(System::nanoTime);
   private final GateLimits limits;
   private final AccessControl access;
@@ -53,6 +57,7 @@ public final class Gate {
     this.limits = limits;
     this.requests = new RequestBudget(limits.maxOperations());
     this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
+    this.watchMemory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
     Gauge.builder("flotilla_balancer_in_flight", requests, RequestBudget::operations)
         .description("Operations in flight.")
         .register(registry);
@@ -70,7 +75,7 @@ public final class Gate {
 
   /** Memory of large requests and responses in flight, and of watches. */
   public long memoryBytes() {
-    return memory.usedBytes();
+    return memory.usedBytes() + watchMemory.usedBytes();
   }
 
   public AccessControl access() {

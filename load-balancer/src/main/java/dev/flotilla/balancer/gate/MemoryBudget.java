@@ -1,19 +1,22 @@
 package dev.flotilla.balancer.gate;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Limits the memory of large requests and responses, in total and per caller. Thread-safe. */
+/** Limits memory, in total and per caller. Thread-safe. */
 final class MemoryBudget {
   private final long maxBytes;
   private final long maxCallerBytes;
 
   // Guarded by this.
   private final Set<Waiting> queue = new LinkedHashSet<>();
+  private final Map<Usage, Long> callerBytes = new HashMap<>();
   private long usedBytes;
 
   private record Waiting(Usage caller, long bytes, CompletableFuture<Boolean> granted) {}
@@ -77,19 +80,24 @@ final class MemoryBudget {
   }
 
   private boolean fits(Usage caller, long bytes) {
-    return usedBytes + bytes <= maxBytes && caller.memoryBytes + bytes <= maxCallerBytes;
+    return usedBytes + bytes <= maxBytes && usedBytes(caller) + bytes <= maxCallerBytes;
   }
 
   private void take(Usage caller, long bytes) {
     usedBytes += bytes;
-    caller.memoryBytes += bytes;
-    if (usedBytes < 0 || caller.memoryBytes < 0) {
+    long held = usedBytes(caller) + bytes;
+    if (usedBytes < 0 || held < 0) {
       throw new IllegalStateException("more bytes released than reserved");
     }
+    callerBytes.compute(caller, (_, _) -> held == 0 ? null : held);
   }
 
   long maxCallerBytes() {
     return maxCallerBytes;
+  }
+
+  synchronized long usedBytes(Usage caller) {
+    return callerBytes.getOrDefault(caller, 0L);
   }
 
   synchronized long usedBytes() {

@@ -24,6 +24,8 @@ public final class Permit implements AutoCloseable {
 
   private final Gate gate;
   private final Caller caller;
+  private final Reservation bodies;
+  private final Reservation watches;
 
   /** Null = not counted, for example because the permit of its batch is. */
   private @Nullable RequestKind counted;
@@ -31,13 +33,11 @@ public final class Permit implements AutoCloseable {
   private long receivedBytes;
   private long bulkBytes;
 
-  // Guarded by this: a caller may disconnect while its operation still waits for memory.
-  private long reservedBytes;
-  private boolean closed;
-
   Permit(Gate gate, Caller caller) {
     this.gate = gate;
     this.caller = caller;
+    this.bodies = new Reservation(gate.memory, caller.usage);
+    this.watches = new Reservation(gate.watchMemory, caller.usage);
   }
 
   // ---- requests in flight ----
@@ -86,13 +86,13 @@ public final class Permit implements AutoCloseable {
   public boolean receive(int bytes) {
     receivedBytes += bytes;
     long needed = receivedBytes <= Gate.SMALL_BYTES ? 0 : COPIES * receivedBytes;
-    long missing = needed - reservedBytes();
-    return missing <= 0 || tryHold(missing);
+    long missing = needed - bodies.heldBytes();
+    return missing <= 0 || bodies.tryAdd(missing);
   }
 
-  /** Reserves memory until {@link #release} or close, without waiting; false when there is none. */
-  public boolean tryHold(long bytes) {
-    return gate.memory.tryReserve(caller.usage, bytes) && keep(bytes);
+  /** The memory of this call's watches. */
+  public Reservation watches() {
+    return watches;
   }
 
   /**
@@ -105,40 +105,12 @@ public final class Permit implements AutoCloseable {
     return gate.memory
         .reserve(caller.usage, needed)
         .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
-        .thenApply(reserved -> reserved && keep(needed));
+        .thenApply(reserved -> reserved && bodies.keep(needed));
   }
 
   /** The largest response that fits the caller's memory quota. */
   public long maxAnswerBytes() {
     return gate.memory.maxCallerBytes() / COPIES;
-  }
-
-  private synchronized long reservedBytes() {
-    return reservedBytes;
-  }
-
-  /** Records a reservation. If the permit is already closed, releases it and returns false. */
-  private boolean keep(long bytes) {
-    synchronized (this) {
-      if (!closed) {
-        reservedBytes += bytes;
-        return true;
-      }
-    }
-    gate.memory.release(caller.usage, bytes);
-    return false;
-  }
-
-  /** Releases memory, at most as much as this permit still holds. */
-  public void release(long bytes) {
-    long released;
-    synchronized (this) {
-      released = Math.min(bytes, reservedBytes);
-      reservedBytes -= released;
-    }
-    if (released > 0) {
-      gate.memory.release(caller.usage, released);
-    }
   }
 
   // ---- operations ----
@@ -197,7 +169,7 @@ public final class Permit implements AutoCloseable {
     boolean audited = audit().wants(request.command());
     return refused != null || needsNoCheck(audited)
         ? refused
-        : authorise(Operation.of(request), audited, true);
+        : authorise(RequiredAccess.of(request), audited, true);
   }
 
   /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
@@ -207,7 +179,7 @@ public final class Permit implements AutoCloseable {
         request instanceof MvccRequest.Execute write
             ? write.command().hasCompact() || audit().wants(true)
             : audit().wants(false);
-    return needsNoCheck(audited) ? null : authorise(Operation.of(request), audited, true);
+    return needsNoCheck(audited) ? null : authorise(RequiredAccess.of(request), audited, true);
   }
 
   /**
@@ -215,7 +187,7 @@ public final class Permit implements AutoCloseable {
    * because etcd's clients never retry a refused watch.
    */
   public KvAnswer.@Nullable Failed decideWatch(KeyInterval keys) {
-    return authorise(Operation.watch(keys), audit().wants(false), false);
+    return authorise(RequiredAccess.watch(keys), audit().wants(false), false);
   }
 
   private boolean needsNoCheck(boolean audited) {
@@ -223,7 +195,7 @@ public final class Permit implements AutoCloseable {
   }
 
   private KvAnswer.@Nullable Failed authorise(
-      Operation operation, boolean audited, boolean rateLimited) {
+      RequiredAccess operation, boolean audited, boolean rateLimited) {
     Permissions granted = permissions();
     if (!operation.isPermitted(granted)) {
       audit().denied(caller, operation.name(), operation.keys());
@@ -257,10 +229,8 @@ public final class Permit implements AutoCloseable {
 
   @Override
   public void close() {
-    synchronized (this) {
-      closed = true;
-    }
-    release(Long.MAX_VALUE);
+    bodies.close();
+    watches.close();
     stopCounting();
   }
 }

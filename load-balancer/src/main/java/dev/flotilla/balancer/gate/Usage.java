@@ -9,9 +9,6 @@ final class Usage {
   final RateLimit rate = new RateLimit();
   final RateLimit denials = new RateLimit();
 
-  /** Guarded by the {@link MemoryBudget}. */
-  long memoryBytes;
-
   /** When the caller's next bulk read may begin. Guarded by the {@link BulkPacer}. */
   long bulkUntilNanos;
 

@@ -76,7 +76,7 @@ final class MemoryBudgetTest {
         }
       }
       assertThat(budget.usedBytes()).isBetween(0L, 400L);
-      assertThat(greedy.memoryBytes).isBetween(0L, 100L);
+      assertThat(budget.usedBytes(greedy)).isBetween(0L, 100L);
     }
     while (!open.isEmpty()) {
       Reservation done = open.removeFirst();

@@ -33,19 +33,26 @@ final class PermitTest {
     assertThat(gate.memoryBytes()).isZero();
   }
 
+  /** etcd's clients never retry a refused watch, so a burst of large values must not refuse one. */
   @Test
-  void watchesAndLargeValuesShareTheirCallersMemory() {
-    Permit watches = gate.enter(gate.connect("somebody"), RequestKind.WAITING);
-    assertThat(watches.tryHold(Permit.COPIES * watches.maxAnswerBytes() - MEGABYTE)).isTrue();
+  void largeValuesLeaveRoomForWatches() {
     Permit reader = gate.enter(gate.connect("somebody"));
-    CompletableFuture<Boolean> value = reserve(reader);
-    assertThat(value).isNotDone();
+    assertThat(reader.reserve((int) reader.maxAnswerBytes(), 1)).isCompletedWithValue(true);
 
-    watches.release(MEGABYTE);
-    assertThat(value).isCompletedWithValue(true);
+    Permit stream = gate.enter(gate.connect("somebody"), RequestKind.WAITING);
 
-    watches.close();
-    watches.release(MEGABYTE); // a watch ends on another thread than its stream
+    assertThat(stream.watches().tryAdd(MEGABYTE)).isTrue();
+  }
+
+  @Test
+  void watchesAreLimitedAndLeaveRoomForLargeValues() {
+    Permit stream = gate.enter(gate.connect("somebody"), RequestKind.WAITING);
+    assertThat(stream.watches().tryAdd(Permit.COPIES * stream.maxAnswerBytes())).isTrue();
+    assertThat(stream.watches().tryAdd(1)).isFalse();
+    assertThat(reserve(gate.enter(gate.connect("somebody")))).isCompletedWithValue(true);
+
+    stream.close();
+    stream.watches().release(MEGABYTE); // a watch ends on another thread than its stream
     assertThat(gate.memoryBytes()).isEqualTo(Permit.COPIES * MEGABYTE);
   }
 

@@ -17,7 +17,7 @@ import dev.flotilla.slot.SlotRange;
 import java.util.concurrent.Executor;
 
 /** Opens the real state machines on an in-memory storage engine. */
-final class StateMachines implements World.MachineFactory {
+final class SimulatedStateMachines implements World.MachineFactory {
   private static final long HOUR_MILLIS = 3_600_000L;
 
   /** Small, so that records are often evicted and read from the engine again. */
@@ -26,7 +26,7 @@ final class StateMachines implements World.MachineFactory {
   private final Scenario scenario;
   private final DeterministicRandom random;
 
-  StateMachines(Scenario scenario) {
+  SimulatedStateMachines(Scenario scenario) {
     this.scenario = scenario;
     this.random = new DeterministicRandom(scenario.seed());
   }

@@ -27,7 +27,7 @@ import java.util.Locale;
  *
  * @param name as in {@code put}, {@code txn} or {@code grant_lease}
  */
-record Operation(String name, Level level, List<Use> uses) {
+record RequiredAccess(String name, Level level, List<Use> uses) {
 
   /** Keys that an operation reads, writes or both. */
   record Use(KeyInterval keys, boolean reads, boolean writes) {}
@@ -47,11 +47,11 @@ record Operation(String name, Level level, List<Use> uses) {
     return uses.stream().map(use -> use.keys.start()).toList();
   }
 
-  static Operation watch(KeyInterval keys) {
-    return new Operation("watch", Level.USER, read(keys));
+  static RequiredAccess watch(KeyInterval keys) {
+    return new RequiredAccess("watch", Level.USER, read(keys));
   }
 
-  static Operation of(KvRequest request) {
+  static RequiredAccess of(KvRequest request) {
     List<Use> uses =
         switch (request) {
           case KvRequest.Get get -> read(key(get.key()));
@@ -65,7 +65,7 @@ record Operation(String name, Level level, List<Use> uses) {
           case KvRequest.Probe _ -> List.of();
         };
     Level level = request instanceof KvRequest.Probe ? Level.OBSERVE : Level.USER;
-    return new Operation(request.op().text(), level, uses);
+    return new RequiredAccess(request.op().text(), level, uses);
   }
 
   private static List<Use> read(KeyInterval keys) {
@@ -84,19 +84,19 @@ record Operation(String name, Level level, List<Use> uses) {
   /**
    * @throws IllegalArgumentException for a request that no protocol lets a client make
    */
-  static Operation of(MvccRequest request) {
+  static RequiredAccess of(MvccRequest request) {
     List<Use> uses = new ArrayList<>();
     return switch (request) {
       case MvccRequest.Execute(_, Command command) -> {
         add(command.getTxn(), uses);
-        yield new Operation(name(command.getOpCase()), level(command), uses);
+        yield new RequiredAccess(name(command.getOpCase()), level(command), uses);
       }
       case MvccRequest.Read(_, Query query, _, _, _) -> {
         if (query.hasRange()) {
           uses.add(use(query.getRange()));
         }
         add(query.getTxn(), uses);
-        yield new Operation(name(query.getOpCase()), level(query), uses);
+        yield new RequiredAccess(name(query.getOpCase()), level(query), uses);
       }
     };
   }
