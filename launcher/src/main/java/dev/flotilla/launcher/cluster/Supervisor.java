@@ -244,7 +244,9 @@ public final class Supervisor implements AutoCloseable {
     // Joined nodes stop before those in this JVM, which take over their leaderships.
     boolean orderly = stopProcesses(inThisJvm == null ? STOP_BUDGET : STOP_BUDGET.dividedBy(2));
     if (inThisJvm != null) {
-      orderly &= inThisJvm.stop(STOP_BUDGET.minusNanos(System.nanoTime() - startNanos));
+      // Processes that hang must not use up the time in which these nodes flush.
+      long spentNanos = Math.min(System.nanoTime() - startNanos, STOP_BUDGET.toNanos() / 2);
+      orderly &= inThisJvm.stop(STOP_BUDGET.minusNanos(spentNanos));
     }
     return orderly;
   }
