@@ -20,7 +20,18 @@ final class SessionFilter {
   private static final int CLIENTS_BEFORE_SCAN = 3;
 
   private final ReplicatedState state;
-  private final @Nullable BitSet[] clients = new BitSet[Slots.COUNT];
+
+  /**
+   * By a client's bit, the slots in which it is set. A busy client's 2 KiB stay in the processor's
+   * cache, which a set for each slot would not.
+   */
+  private final @Nullable BitSet[] slotsByBit = new BitSet[BITS];
+
+  /** How many bits are set in each slot, up to {@link #CLIENTS_BEFORE_SCAN}. */
+  private final byte[] clients = new byte[Slots.COUNT];
+
+  /** The slots whose stored sessions have been scanned, or that had none. */
+  private final BitSet scanned = new BitSet();
 
   /** The slots whose bits cover all stored sessions. */
   private final BitSet complete = new BitSet();
@@ -31,29 +42,25 @@ final class SessionFilter {
 
   /** Call after loading the state, which may contain sessions unknown to this filter. */
   void reset() {
-    Arrays.fill(clients, null);
-    complete.set(0, Slots.COUNT, state.applied().index() == 0);
+    Arrays.fill(slotsByBit, null);
+    Arrays.fill(clients, (byte) 0);
+    boolean isEmpty = state.applied().index() == 0;
+    scanned.set(0, Slots.COUNT, isEmpty);
+    complete.set(0, Slots.COUNT, isEmpty);
   }
 
   /** Adds a session key. Returns true if the session is certainly new. */
   boolean add(byte[] key) {
     int slot = KeyCodec.slotOf(key);
-    BitSet bits = clients[slot];
-    if (bits == null) {
-      bits = new BitSet(BITS);
-      clients[slot] = bits;
+    if (!scanned.get(slot) && clients[slot] == CLIENTS_BEFORE_SCAN) {
+      scanned.set(slot);
+      complete.set(slot, addStored(slot));
     }
-    if (!complete.get(slot) && bits.cardinality() >= CLIENTS_BEFORE_SCAN) {
-      addStored(slot, bits);
-      complete.set(slot);
-    }
-    int bit = bitOf(key);
-    boolean isNew = complete.get(slot) && !bits.get(bit);
-    bits.set(bit);
-    return isNew;
+    return set(slot, key) && complete.get(slot);
   }
 
-  private void addStored(int slot, BitSet bits) {
+  /** Returns false if the slot has too many sessions for the filter to be of use. */
+  private boolean addStored(int slot) {
     int[] seen = {0};
     state.scanArea(
         KeyCodec.session(slot, 0, 0),
@@ -61,15 +68,34 @@ final class SessionFilter {
           if (KeyCodec.typeOf(key) != KeyCodec.TYPE_SESSION) {
             return false;
           }
-          bits.set(bitOf(key));
+          set(slot, key);
           return ++seen[0] < BITS;
         });
-    if (seen[0] >= BITS) {
-      bits.set(0, BITS);
-    }
+    return seen[0] < BITS;
   }
 
+  /** Sets the client's bit in the slot; returns whether it was clear. */
+  private boolean set(int slot, byte[] key) {
+    int bit = bitOf(key);
+    BitSet slots = slotsByBit[bit];
+    if (slots == null) {
+      slots = new BitSet(Slots.COUNT);
+      slotsByBit[bit] = slots;
+    }
+    if (slots.get(slot)) {
+      return false;
+    }
+    slots.set(slot);
+    clients[slot] = (byte) Math.min(clients[slot] + 1, CLIENTS_BEFORE_SCAN);
+    return true;
+  }
+
+  /** Depends on the client only, not on the slot. */
   private static int bitOf(byte[] key) {
-    return Arrays.hashCode(key) & (BITS - 1);
+    int hash = 0;
+    for (int i = KeyCodec.HEAD_BYTES; i < key.length; i++) {
+      hash = 31 * hash + key[i];
+    }
+    return hash & (BITS - 1);
   }
 }
