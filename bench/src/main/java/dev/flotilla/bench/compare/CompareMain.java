@@ -39,7 +39,6 @@ public final class CompareMain implements Callable<Integer> {
   private static final List<Integer> OUTSTANDING = List.of(64, 256, 1);
   private static final int KEYS = 100_000;
   private static final int VALUE_BYTES = 128;
-
   private static final String RESULTS = "benchmarks/results.jsonl";
 
   @Option(names = "--root", hidden = true, required = true)

@@ -51,6 +51,10 @@ public final class Inbox {
     return launcher.map(process -> new Inbox(dataDirectory, process.pid()));
   }
 
+  /**
+   * Polls, because Java is not notified when a process other than its child ends. {@link
+   * ProcessHandle#onExit} polls too, but up to five seconds apart, and counts a zombie as alive.
+   */
   private static void watch(ProcessHandle launcher, StopSignals signals) {
     try {
       while (FlotillaProcess.runs(launcher)) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** No process of a local cluster outlives its launcher, whoever asked for the process. */
+/** When the launcher ends, all processes of its cluster end, including those started later. */
 class OrphanIT {
   @TempDir private Path directory;
 

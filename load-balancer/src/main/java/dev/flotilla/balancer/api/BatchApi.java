@@ -28,7 +28,6 @@ import java.util.concurrent.CompletableFuture;
  * started are skipped.
  */
 final class BatchApi {
-
   private static final int MAX_RUNNING = 128;
 
   /** Initial limit of concurrent reads, before value sizes are known. */

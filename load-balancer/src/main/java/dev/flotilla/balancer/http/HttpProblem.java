@@ -15,7 +15,6 @@ public final class HttpProblem extends RuntimeException {
   private final String code;
   private final OutcomeCode outcome;
   private final boolean retryable;
-
   private final ResponseMeta meta;
 
   public HttpProblem(
@@ -30,7 +29,6 @@ public final class HttpProblem extends RuntimeException {
     this.code = code;
     this.outcome = outcome;
     this.retryable = retryable;
-
     this.meta = meta;
   }
 
