@@ -6,7 +6,7 @@
 
   <groupId>dev.flotilla</groupId>
   <artifactId>flotilla</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
 
   <name>Flotilla</name>
@@ -24,7 +24,9 @@
     <module>client/spring-boot-starter</module>
     <module>raft-node</module>
     <module>kv-fsm</module>
+    <module>control</module>
     <module>load-balancer</module>
+    <module>server</module>
     <module>simulation</module>
     <module>bench</module>
     <module>bench/micro</module>
@@ -128,7 +130,17 @@
       </dependency>
       <dependency>
         <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-control</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
         <artifactId>flotilla-load-balancer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

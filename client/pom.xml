@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>flotilla-client</artifactId>
@@ -33,11 +33,6 @@
     <dependency>
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-circuitbreaker</artifactId>
-    </dependency>
-    <!-- hash4j's XXH3-64 places slots on the ring. -->
-    <dependency>
-      <groupId>com.dynatrace.hash4j</groupId>
-      <artifactId>hash4j</artifactId>
     </dependency>
     <!-- SLF4J lets the embedding program choose where log lines go. -->
     <dependency>

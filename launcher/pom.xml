@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>flotilla-launcher</artifactId>
@@ -17,19 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-raft-node</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-kv-fsm</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-load-balancer</artifactId>
+      <artifactId>flotilla-server</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -39,42 +27,6 @@
     <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
-    </dependency>
-    <!-- BoringSSL encrypts at full speed from the first request; where it does not load, the JDK's TLS is used. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-tcnative-boringssl-static</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <!-- Jackson reads and writes the cluster file, as records. -->
-    <dependency>
-      <groupId>tools.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <!-- Jackson writes and reads cluster.json, the nodes' status documents and every -o json answer; Spring Boot brings it. -->
-    <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <!-- A node serves its meters to Prometheus without Spring. -->
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-registry-prometheus</artifactId>
-    </dependency>
-    <!-- SLF4J lets the embedding program choose where log lines go. -->
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <!-- gRPC and Netty log to java.util.logging; the bridge brings their lines into the same file. -->
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>jul-to-slf4j</artifactId>
-    </dependency>
-    <!-- Logback writes the log of the running programs. -->
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
     </dependency>
   </dependencies>
 

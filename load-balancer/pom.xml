@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>flotilla-load-balancer</artifactId>
@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
+      <artifactId>flotilla-control</artifactId>
     </dependency>
     <!-- Spring Boot's Netty server binds the port and parses HTTP. The excluded parts serve HTTP/3,
          proxies and name resolution, which a server for HTTP/1 does not use. -->

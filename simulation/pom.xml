@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>flotilla-simulation</artifactId>
@@ -25,7 +25,7 @@
     </dependency>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
+      <artifactId>flotilla-control</artifactId>
     </dependency>
     <!-- Logback keeps the simulated nodes' log lines for the report of a failure. -->
     <dependency>

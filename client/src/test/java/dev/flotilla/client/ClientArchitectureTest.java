@@ -90,11 +90,7 @@ final class ClientArchitectureTest {
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
-            "java..",
-            "org.jspecify..",
-            "com.dynatrace.hash4j..",
-            "dev.flotilla.slot..",
-            "dev.flotilla.client.ring..")
+            "java..", "org.jspecify..", "dev.flotilla.slot..", "dev.flotilla.client.ring..")
         .check(CLASSES);
   }
 

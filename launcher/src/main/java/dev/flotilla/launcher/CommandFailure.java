@@ -1,5 +1,6 @@
 package dev.flotilla.launcher;
 
+import dev.flotilla.server.ServerException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,19 @@ public class CommandFailure extends RuntimeException {
     super(message, cause);
     this.exitCode = exitCode;
     this.advice = advice;
+  }
+
+  /** A server's failure, with the exit code of its reason. */
+  public static CommandFailure of(ServerException failure) {
+    int exitCode =
+        switch (failure.reason()) {
+          case CONFIGURATION -> ExitCode.BAD_CONFIGURATION;
+          case ARGUMENT -> ExitCode.USAGE;
+          case NOT_FOUND -> ExitCode.NOT_FOUND;
+          case STORAGE -> ExitCode.STORAGE;
+          case OTHER -> ExitCode.FAILED;
+        };
+    return new CommandFailure(exitCode, failure.text(), failure.advice(), failure);
   }
 
   public static CommandFailure usage(String message, String advice) {

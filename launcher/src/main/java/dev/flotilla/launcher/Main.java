@@ -1,7 +1,7 @@
 package dev.flotilla.launcher;
 
 import dev.flotilla.launcher.commands.CommandTree;
-import dev.flotilla.launcher.node.CompilerPriority;
+import dev.flotilla.server.node.CompilerPriority;
 import dev.flotilla.launcher.terminal.CheckedOutput;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.FileDescriptor;

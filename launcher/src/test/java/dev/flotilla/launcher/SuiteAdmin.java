@@ -1,8 +1,8 @@
 package dev.flotilla.launcher;
 
-import dev.flotilla.client.cluster.ClusterView;
-import dev.flotilla.client.cluster.GrpcClusterAdmin;
-import dev.flotilla.client.cluster.NodeAnswer;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;

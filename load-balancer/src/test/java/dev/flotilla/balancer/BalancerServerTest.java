@@ -3,6 +3,7 @@ package dev.flotilla.balancer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.control.ring.Ring;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.balancer.access.AccessSource;
@@ -10,8 +11,7 @@ import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.discovery.Layout;
-import dev.flotilla.client.ring.RingGroup;
-import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.RouterOptions;
@@ -305,7 +305,7 @@ final class BalancerServerTest {
         new BalancerOptions(
             new Layout(
                 "test",
-                SlotTable.fromRing(List.of(new RingGroup(1, "g1", 1)), 1),
+                Ring.table(List.of(new RingGroup(1, "g1", 1)), 1),
                 List.of(new GroupView(1, "g1", GroupKind.KV, members))),
             HttpOptions.of("127.0.0.1", port, Duration.ofSeconds(3)),
             List.of(),

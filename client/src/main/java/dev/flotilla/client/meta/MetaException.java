@@ -12,7 +12,7 @@ public final class MetaException extends RuntimeException {
     this(failed.outcome().isUnknown(), failed.message());
   }
 
-  MetaException(boolean unknown, String message) {
+  public MetaException(boolean unknown, String message) {
     super("meta: " + message);
     this.unknown = unknown;
   }

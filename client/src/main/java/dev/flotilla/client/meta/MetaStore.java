@@ -1,5 +1,10 @@
 package dev.flotilla.client.meta;
 
+import dev.flotilla.proto.mvcc.v1.QueryResult;
+import java.util.TreeMap;
+import java.util.SortedMap;
+import dev.flotilla.range.RangePages;
+import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
@@ -53,6 +58,14 @@ public final class MetaStore {
   /** Reads a key linearizably; empty when it is absent. */
   public CompletableFuture<Optional<MetaCopy.Entry>> get(String key) {
     RangeRequest range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+    return read(range)
+        .thenApply(result ->
+            result.getRange().getResponse().getKvsList().stream()
+                .findFirst()
+                .map(MetaStore::entry));
+  }
+
+  private CompletableFuture<QueryResult> read(RangeRequest range) {
     Query query = Query.newBuilder().setRange(range).build();
     return service
         .execute(
@@ -62,14 +75,40 @@ public final class MetaStore {
             switch (answer) {
               case MvccAnswer.Read read -> {
                 check(read.result().getStatus(), read.result().getMessage());
-                yield read.result().getRange().getResponse().getKvsList().stream()
-                    .findFirst()
-                    .map(MetaStore::entry);
+                yield read.result();
               }
               case KvAnswer.Failed failed -> throw new MetaException(failed);
               case MvccAnswer.Executed _ ->
                   throw new IllegalStateException("got a command result for a query");
             });
+  }
+
+  /** Reads all keys with a prefix linearizably, as of one revision. */
+  public CompletableFuture<MetaCopy> getAll(String prefix) {
+    ByteString start = ByteString.copyFromUtf8(prefix);
+    RangePages pages =
+        new RangePages(
+            RangeRequest.newBuilder()
+                .setKey(start)
+                .setRangeEnd(KeyInterval.afterPrefix(start))
+                .build());
+    return getPages(pages, pages.first());
+  }
+
+  private CompletableFuture<MetaCopy> getPages(RangePages pages, RangeRequest page) {
+    return read(page)
+        .thenCompose(result -> {
+          Optional<RangeRequest> rest = pages.add(result.getRange());
+          if (rest.isPresent()) {
+            return getPages(pages, rest.get());
+          }
+          SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
+          for (KeyValue kv : pages.response().getKvsList()) {
+            entries.put(kv.getKey().toStringUtf8(), entry(kv));
+          }
+          long revision = page.getRevision() > 0 ? page.getRevision() : result.getRevision();
+          return CompletableFuture.completedFuture(new MetaCopy(revision, entries));
+        });
   }
 
   /** Runs a task after a short retry delay. */

@@ -1,5 +1,7 @@
 package dev.flotilla.client.meta;
 
+import dev.flotilla.proto.mvcc.v1.Compare.CompareResult;
+import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.Compare.CompareTarget;
@@ -19,6 +21,19 @@ public final class MetaTransaction {
             .setKey(ByteString.copyFromUtf8(key))
             .setTarget(CompareTarget.MOD)
             .setModRevision(revision));
+    return this;
+  }
+
+  /** Requires that no key with the prefix was written after this revision. Misses deletes. */
+  public MetaTransaction ifNotWrittenAfter(String prefix, long revision) {
+    ByteString start = ByteString.copyFromUtf8(prefix);
+    txn.addCompare(
+        Compare.newBuilder()
+            .setKey(start)
+            .setRangeEnd(KeyInterval.afterPrefix(start))
+            .setTarget(CompareTarget.MOD)
+            .setResult(CompareResult.LESS)
+            .setModRevision(revision + 1));
     return this;
   }
 

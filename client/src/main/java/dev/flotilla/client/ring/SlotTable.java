@@ -23,15 +23,6 @@ public final class SlotTable {
     this.owners = owners;
   }
 
-  public static SlotTable fromRing(List<RingGroup> groups, long epoch) {
-    Ring ring = new Ring(groups);
-    int[] owners = new int[Slots.COUNT];
-    for (int slot = 0; slot < owners.length; slot++) {
-      owners[slot] = ring.groupOfSlot(slot);
-    }
-    return new SlotTable(epoch, owners);
-  }
-
   /**
    * @param owners the group id of each slot, from slot 0 on
    */

@@ -1,6 +1,5 @@
 /**
- * Slot placement: the consistent-hash ring and the table computed from it. Pure functions; depends
- * on the JDK, the slot hash and hash4j only.
+ * The table that says which group owns each slot. Depends on the JDK and the slot hash only.
  *
  * <p>Internal: may change at any time. Public only for the balancer, the command line and the
  * simulator.

@@ -3,8 +3,7 @@ package dev.flotilla.client.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.client.ring.RingGroup;
-import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -22,7 +21,7 @@ class DiscoveryTest {
   private static final Layout LAYOUT =
       new Layout(
           "c1",
-          SlotTable.fromRing(List.of(new RingGroup(1, "g1", 1), new RingGroup(2, "g2", 3)), 7),
+          Tables.of(7, 1, 2),
           List.of(
               new GroupView(1, "g1", GroupKind.KV, List.of(new GroupView.Member(1, "a:1"))),
               new GroupView(

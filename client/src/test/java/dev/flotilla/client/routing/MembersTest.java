@@ -3,7 +3,7 @@ package dev.flotilla.client.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.client.ring.RingGroup;
+import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.proto.client.v1.ErrorCode;
@@ -102,7 +102,7 @@ final class MembersTest extends RouterScene {
             .build();
     router =
         new Router(
-            SlotTable.fromRing(List.of(new RingGroup(1, "g1", 1), new RingGroup(2, "g2", 1)), 1),
+            Tables.of(1, 1, 2),
             List.of(
                 new GroupView(1, "g1", GroupKind.KV, List.of(new GroupView.Member(1, address(1)))),
                 new GroupView(2, "g2", GroupKind.KV, List.of(new GroupView.Member(2, address(2))))),
@@ -222,7 +222,7 @@ final class MembersTest extends RouterScene {
     SlotTable next = SlotTable.ofOwners(first.owners(), 6);
     router.learn(next);
     assertThat(router.slots()).isSameAs(next);
-    SlotTable foreign = SlotTable.fromRing(List.of(new RingGroup(GROUP + 1, "g2", 1)), 7);
+    SlotTable foreign = Tables.of(7, GROUP + 1);
     assertThatThrownBy(() -> router.learn(foreign)).hasMessageContaining("unknown group 2");
     assertThat(router.slots()).isSameAs(next);
   }

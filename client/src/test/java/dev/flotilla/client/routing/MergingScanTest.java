@@ -3,7 +3,7 @@ package dev.flotilla.client.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.ring.RingGroup;
+import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
@@ -66,11 +66,7 @@ final class MergingScanTest {
 
   /** Groups in memory, each of which lists its keys in order. */
   private static final class Groups implements KvService {
-    private final SlotTable slots =
-        SlotTable.fromRing(
-            List.of(
-                new RingGroup(1, "g1", 1), new RingGroup(2, "g2", 1), new RingGroup(3, "g3", 1)),
-            1);
+    private final SlotTable slots = Tables.of(1, 1, 2, 3);
     final TreeSet<ByteString> keys = new TreeSet<>(RangeOrder.BYTES);
     int scans;
 

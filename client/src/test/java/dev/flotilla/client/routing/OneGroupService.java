@@ -1,6 +1,6 @@
 package dev.flotilla.client.routing;
 
-import dev.flotilla.client.ring.RingGroup;
+import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.ring.SlotTable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +20,6 @@ record OneGroupService(BiFunction<KvRequest, CallOptions, KvAnswer> answers) imp
 
   @Override
   public SlotTable slots() {
-    return SlotTable.fromRing(List.of(new RingGroup(1, "g1", 1)), 1);
+    return Tables.of(1, 1);
   }
 }

@@ -2,8 +2,7 @@ package dev.flotilla.client.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.ring.RingGroup;
-import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.routing.FakeNodes.Asked;
 import dev.flotilla.client.routing.KvRequest.Precondition;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -75,7 +74,7 @@ abstract class RouterScene {
       members.add(new GroupView.Member(node, address(node)));
     }
     return new Router(
-        SlotTable.fromRing(List.of(new RingGroup(GROUP, "g1", 1)), 5),
+        Tables.of(5, GROUP),
         List.of(new GroupView(GROUP, "g1", GroupKind.KV, members)),
         nodes,
         new RouterEnvironment(time, time, new Random(42)),

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.client.cluster.ClusterEvent;
-import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterEvent;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
@@ -10,7 +10,7 @@ import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;

@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.client.cluster.ClusterEvent.Severity;
-import dev.flotilla.client.cluster.ClusterView;
-import dev.flotilla.client.cluster.ClusterView.Group;
-import dev.flotilla.client.cluster.ClusterView.Member;
-import dev.flotilla.client.cluster.ClusterView.State;
-import dev.flotilla.client.cluster.Diagnosis;
-import dev.flotilla.client.cluster.Finding;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView.Group;
+import dev.flotilla.control.cluster.ClusterView.Member;
+import dev.flotilla.control.cluster.ClusterView.State;
+import dev.flotilla.control.cluster.Diagnosis;
+import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;

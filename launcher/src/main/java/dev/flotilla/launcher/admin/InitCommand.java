@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.client.discovery.Layout;
 import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.routing.GroupView;
@@ -8,11 +8,11 @@ import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.Poller;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterConfig.Group;
-import dev.flotilla.launcher.node.RingSlots;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.Group;
+import dev.flotilla.server.node.RingSlots;
 import dev.flotilla.launcher.options.DurationConverter;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import io.grpc.Deadline;
 import java.time.Duration;

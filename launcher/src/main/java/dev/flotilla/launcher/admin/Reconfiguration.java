@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.client.cluster.ClusterView.Group;
-import dev.flotilla.client.cluster.ClusterView.Member;
+import dev.flotilla.control.cluster.ClusterView.Group;
+import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterDocument;
-import dev.flotilla.launcher.config.HostPort;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterDocument;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;

@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.Poller;
-import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.certs;
 
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.node.PrivateDirectory;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.Pem;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.certs;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterConfig.Endpoint;
-import dev.flotilla.launcher.config.HostPort;
-import dev.flotilla.launcher.config.ProcessCredentials;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.Endpoint;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.client.cluster.ClusterMonitor;
-import dev.flotilla.client.cluster.ClusterView;
-import dev.flotilla.client.cluster.GrpcClusterAdmin;
-import dev.flotilla.client.cluster.NodeAnswer;
+import dev.flotilla.control.cluster.ClusterMonitor;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ProcessCredentials;
-import dev.flotilla.launcher.node.RingSlots;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.server.node.RingSlots;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;

@@ -2,12 +2,12 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterConfig.Group;
-import dev.flotilla.launcher.config.ClusterYaml;
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.node.PrivateDirectory;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.Group;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.FileTree;

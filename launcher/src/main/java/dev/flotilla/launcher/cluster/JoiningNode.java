@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterConfig.Endpoint;
-import dev.flotilla.launcher.config.ClusterConfig.Group;
-import dev.flotilla.launcher.config.ClusterConfig.Node;
-import dev.flotilla.launcher.config.ClusterDocument;
-import dev.flotilla.launcher.config.HostPort;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.Endpoint;
+import dev.flotilla.server.config.ClusterConfig.Group;
+import dev.flotilla.server.config.ClusterConfig.Node;
+import dev.flotilla.server.config.ClusterDocument;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.Overrides;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

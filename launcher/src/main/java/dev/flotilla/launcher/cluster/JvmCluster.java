@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.node.BalancerInstance;
-import dev.flotilla.launcher.node.NodeInstance;
-import dev.flotilla.launcher.node.NodeResources;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.server.node.NodeInstance;
+import dev.flotilla.server.node.NodeResources;
 import dev.flotilla.raft.FatalHandler;
 import java.io.IOException;
 import java.time.Duration;

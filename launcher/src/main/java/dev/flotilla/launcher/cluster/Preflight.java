@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterConfig.Node;
-import dev.flotilla.launcher.config.HostPort;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.Node;
+import dev.flotilla.server.config.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -2,11 +2,11 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.Version;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ProcessCredentials;
-import dev.flotilla.launcher.config.SmallFile;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.Version;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.server.config.SmallFile;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.tls.CertificateFiles;
 import java.io.IOException;
 import java.nio.file.Files;

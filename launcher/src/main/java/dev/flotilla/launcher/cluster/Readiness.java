@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.client.cluster.ClusterEvent.Severity;
-import dev.flotilla.client.cluster.ClusterView;
-import dev.flotilla.client.cluster.Finding;
-import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.server.config.ClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

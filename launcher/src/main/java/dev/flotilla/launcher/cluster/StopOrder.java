@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

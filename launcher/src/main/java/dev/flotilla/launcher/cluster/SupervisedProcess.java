@@ -15,7 +15,7 @@ record SupervisedProcess(ProcessHandle handle, @Nullable Process child) {
 
   /**
    * Starts a child that ends when this process ends, however it ends: it reads from a pipe whose
-   * other end only this process holds. See {@link dev.flotilla.launcher.node.StopSignals}.
+   * other end only this process holds. See {@link dev.flotilla.launcher.terminal.StopSignals}.
    */
   static SupervisedProcess start(List<String> command, ProcessBuilder.Redirect output)
       throws IOException {

@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.node.PrivateDirectory;
-import dev.flotilla.launcher.node.StopSignals;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.node.PrivateDirectory;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.FileTree;
 import java.io.File;

@@ -1,11 +1,12 @@
 package dev.flotilla.launcher.commands;
 
+import dev.flotilla.server.ServerException;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.UnknownOutcomeException;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.Version;
+import dev.flotilla.server.Version;
 import dev.flotilla.launcher.admin.AccessCommand;
 import dev.flotilla.launcher.admin.ClusterCommands;
 import dev.flotilla.launcher.admin.InitCommand;
@@ -30,7 +31,7 @@ import dev.flotilla.launcher.local.StartCommand;
 import dev.flotilla.launcher.local.StopCommand;
 import dev.flotilla.launcher.local.UpCommand;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.lang.reflect.Constructor;
 import java.util.ArrayList;
@@ -200,6 +201,7 @@ public final class CommandTree {
     CommandFailure failure =
         switch (exception) {
           case CommandFailure known -> known;
+          case ServerException server -> CommandFailure.of(server);
           case UnknownOutcomeException _ ->
               new CommandFailure(ExitCode.NO_QUORUM, exception.getMessage() + ".", SEE_STATUS);
           case NotAppliedException refused when refused.reason() == Outcome.Reason.UNAVAILABLE ->

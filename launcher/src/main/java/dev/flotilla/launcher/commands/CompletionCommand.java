@@ -2,7 +2,7 @@ package dev.flotilla.launcher.commands;
 
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;

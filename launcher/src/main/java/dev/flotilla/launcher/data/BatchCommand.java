@@ -2,7 +2,7 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.launcher.config.DidYouMean;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.config.DidYouMean;
+import dev.flotilla.server.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.flotilla.client.KeyspaceEntry;
 import dev.flotilla.client.Leadership;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.Request;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;

@@ -4,7 +4,7 @@ import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

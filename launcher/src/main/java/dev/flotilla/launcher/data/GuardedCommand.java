@@ -3,7 +3,7 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.client.Lock;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.node.StopSignals;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.util.List;

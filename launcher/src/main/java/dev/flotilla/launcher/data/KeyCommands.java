@@ -5,7 +5,7 @@ import static dev.flotilla.launcher.data.HttpApi.keyPath;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.data.HttpApi.Response;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

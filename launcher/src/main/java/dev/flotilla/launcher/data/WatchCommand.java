@@ -5,7 +5,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Watch;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import java.util.List;

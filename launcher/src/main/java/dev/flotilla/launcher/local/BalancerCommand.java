@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Preflight;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.HostPort;
-import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.node.BalancerInstance;
-import dev.flotilla.launcher.node.StopSignals;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.Terminal;

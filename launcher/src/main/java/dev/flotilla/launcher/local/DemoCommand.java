@@ -4,7 +4,7 @@ import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.FileTree;
 import java.io.IOException;

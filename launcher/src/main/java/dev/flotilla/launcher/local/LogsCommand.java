@@ -1,16 +1,16 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.Poller;
-import dev.flotilla.launcher.config.DidYouMean;
+import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.launcher.logs.LogLine;
 import dev.flotilla.launcher.logs.LogSession;
 import dev.flotilla.launcher.logs.Tail;
-import dev.flotilla.launcher.node.StopSignals;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

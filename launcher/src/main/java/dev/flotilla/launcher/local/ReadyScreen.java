@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.admin.ClusterTable;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.StartScript;
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.cluster.Inbox;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.node.LogFiles;
-import dev.flotilla.launcher.node.PrivateDirectory;
-import dev.flotilla.launcher.node.StopSignals;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.LogFiles;
+import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import dev.flotilla.launcher.options.SetOption;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 /**
  * Reads the logs in a data directory's folder {@code logs}: their last lines, merged by time, and
- * new lines as they come. {@link dev.flotilla.launcher.node.LogFiles} writes them.
+ * new lines as they come. {@link dev.flotilla.server.node.LogFiles} writes them.
  */
 @NullMarked
 package dev.flotilla.launcher.logs;

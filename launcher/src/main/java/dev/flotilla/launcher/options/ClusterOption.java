@@ -2,10 +2,10 @@ package dev.flotilla.launcher.options;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterYaml;
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.options;
 
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import picocli.CommandLine.Option;
 

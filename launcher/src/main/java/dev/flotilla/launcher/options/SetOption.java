@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.options;
 
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.Overrides;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.options;
 
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.config.SmallFile;
+import dev.flotilla.server.config.SmallFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

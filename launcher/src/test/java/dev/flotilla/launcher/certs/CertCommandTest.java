@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.client;
 
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.JvmCluster;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterYaml;
-import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.node.BalancerInstance;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.BalancerInstance;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

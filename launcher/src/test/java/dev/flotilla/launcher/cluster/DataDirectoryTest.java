@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
-import dev.flotilla.launcher.node.PrivateDirectory;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

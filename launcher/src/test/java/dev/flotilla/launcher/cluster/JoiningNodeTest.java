@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.FreePorts;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.HostPort;
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.testing.FreePorts;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

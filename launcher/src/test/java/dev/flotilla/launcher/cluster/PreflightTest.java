@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.HostPort;
-import dev.flotilla.launcher.config.LocalLayout;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.raft.env.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.flotilla.launcher.FreePorts;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.testing.FreePorts;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import dev.flotilla.launcher.data.HttpApi;
-import dev.flotilla.launcher.node.BalancerInstance;
+import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AddMember;

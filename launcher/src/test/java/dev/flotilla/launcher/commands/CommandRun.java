@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.commands;
 
+import dev.flotilla.server.ServerException;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.ByteArrayOutputStream;
@@ -34,7 +35,9 @@ public final class CommandRun {
     line.setErr(new PrintWriter(err, true, StandardCharsets.UTF_8));
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setExecutionExceptionHandler((exception, commandLine, parsed) -> {
-      if (exception instanceof CommandFailure failure) {
+      Exception thrown =
+          exception instanceof ServerException server ? CommandFailure.of(server) : exception;
+      if (thrown instanceof CommandFailure failure) {
         terminal.problem("error: " + failure.text());
         terminal.problem("       " + failure.advice());
         return failure.exitCode();

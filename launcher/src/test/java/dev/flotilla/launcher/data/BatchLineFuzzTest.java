@@ -2,7 +2,7 @@ package dev.flotilla.launcher.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.testing.Fuzzer;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.node.StopSignals;
+import dev.flotilla.launcher.terminal.StopSignals;
 import java.io.BufferedReader;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package dev.flotilla.launcher.deploy;
 import static dev.flotilla.launcher.deploy.Manifests.list;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterYaml;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

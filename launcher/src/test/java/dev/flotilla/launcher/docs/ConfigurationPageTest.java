@@ -2,8 +2,8 @@ package dev.flotilla.launcher.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.config.Tuning;
-import dev.flotilla.launcher.config.Units;
+import dev.flotilla.server.config.Tuning;
+import dev.flotilla.server.config.Units;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;

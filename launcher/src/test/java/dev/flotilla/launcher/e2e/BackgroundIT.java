@@ -3,7 +3,7 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import java.io.IOException;
 import java.nio.file.Files;

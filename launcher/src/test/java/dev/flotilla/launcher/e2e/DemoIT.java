@@ -3,9 +3,9 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.Preflight;
-import dev.flotilla.launcher.config.LocalLayout;
+import dev.flotilla.server.config.LocalLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.terminal.Json;
+import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Version;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.io.IOException;

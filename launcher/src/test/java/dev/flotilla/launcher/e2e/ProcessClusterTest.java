@@ -3,11 +3,11 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.cluster.ProcessFile;
-import dev.flotilla.launcher.config.ClusterYaml;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.e2e;
 
-import dev.flotilla.client.cluster.ClusterView;
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ProcessFile;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.ClusterYaml;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.faults;
 
-import dev.flotilla.client.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.faults;
 
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.testing.FreePorts;
 import java.util.List;
 import java.util.Optional;
 

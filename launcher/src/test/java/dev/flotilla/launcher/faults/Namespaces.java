@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.faults;
 
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.ProcessFile.BalancerEntry;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.config.LocalLayout;
+import dev.flotilla.server.config.LocalLayout;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,13 +3,13 @@ package dev.flotilla.launcher.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import dev.flotilla.launcher.data.FakeBalancer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.launcher.FreePorts;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.config.ClusterConfig;
-import dev.flotilla.launcher.config.LocalLayout;
-import dev.flotilla.launcher.config.Overrides;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.observability;
 
-import dev.flotilla.launcher.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;

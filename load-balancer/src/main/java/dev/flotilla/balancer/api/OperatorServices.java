@@ -2,8 +2,8 @@ package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.LocalNodes;
 import dev.flotilla.balancer.view.ClusterWatch;
-import dev.flotilla.client.cluster.ClusterAdmin;
-import dev.flotilla.client.cluster.ClusterMonitor;
+import dev.flotilla.control.cluster.ClusterAdmin;
+import dev.flotilla.control.cluster.ClusterMonitor;
 import org.jspecify.annotations.Nullable;
 
 /**

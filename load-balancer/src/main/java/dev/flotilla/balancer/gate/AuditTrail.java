@@ -2,7 +2,7 @@ package dev.flotilla.balancer.gate;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.cluster.ClusterEvent;
+import dev.flotilla.control.cluster.ClusterEvent;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package dev.flotilla.balancer.view;
 
-import dev.flotilla.client.cluster.ClusterEvent;
-import dev.flotilla.client.cluster.ClusterEvent.Kind;
-import dev.flotilla.client.cluster.ClusterEvent.Severity;
-import dev.flotilla.client.cluster.ClusterMonitor;
-import dev.flotilla.client.cluster.ClusterView;
-import dev.flotilla.client.cluster.Diagnosis;
+import dev.flotilla.control.cluster.ClusterEvent;
+import dev.flotilla.control.cluster.ClusterEvent.Kind;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterMonitor;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.view;
 
-import dev.flotilla.client.cluster.ClusterEvent;
+import dev.flotilla.control.cluster.ClusterEvent;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;

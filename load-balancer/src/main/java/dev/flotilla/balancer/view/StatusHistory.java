@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.view;
 
-import dev.flotilla.client.cluster.Diagnosis;
+import dev.flotilla.control.cluster.Diagnosis;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.view;
 
-import dev.flotilla.client.cluster.ClusterEvent.Severity;
-import dev.flotilla.client.cluster.Diagnosis;
-import dev.flotilla.client.cluster.Finding;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.Diagnosis;
+import dev.flotilla.control.cluster.Finding;
 import java.util.List;
 
 /**

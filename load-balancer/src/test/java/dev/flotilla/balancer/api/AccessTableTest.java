@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.gate.TestGates;
-import dev.flotilla.client.cluster.ClusterEvent.Kind;
-import dev.flotilla.client.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterEvent.Kind;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;

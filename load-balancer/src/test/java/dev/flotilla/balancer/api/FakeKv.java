@@ -1,7 +1,8 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.control.ring.Ring;
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.ring.RingGroup;
+import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -50,7 +51,7 @@ final class FakeKv implements KvService {
     for (int id = 1; id <= groupCount; id++) {
       ring.add(new RingGroup(id, "g" + id, 1));
     }
-    this.slots = SlotTable.fromRing(ring, 3);
+    this.slots = Ring.table(ring, 3);
   }
 
   /** From now on everything fails so. */

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.gate;
 
-import dev.flotilla.client.ring.RingGroup;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
@@ -24,6 +25,6 @@ public final class NoGroups implements KvService {
 
   @Override
   public SlotTable slots() {
-    return SlotTable.fromRing(List.of(new RingGroup(1, "g1", 1)), 1);
+    return Ring.table(List.of(new RingGroup(1, "g1", 1)), 1);
   }
 }

@@ -2,12 +2,13 @@ package dev.flotilla.balancer.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.cluster.ClusterAdmin;
-import dev.flotilla.client.cluster.ClusterEvent;
-import dev.flotilla.client.cluster.ClusterMonitor;
-import dev.flotilla.client.cluster.ClusterView.State;
-import dev.flotilla.client.cluster.NodeAnswer;
-import dev.flotilla.client.ring.RingGroup;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.cluster.ClusterAdmin;
+import dev.flotilla.control.cluster.ClusterEvent;
+import dev.flotilla.control.cluster.ClusterMonitor;
+import dev.flotilla.control.cluster.ClusterView.State;
+import dev.flotilla.control.cluster.NodeAnswer;
+import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -280,7 +281,7 @@ final class ClusterWatchTest {
 
     @Override
     public SlotTable slots() {
-      return SlotTable.fromRing(List.of(new RingGroup(1, "g1", 1)), 1);
+      return Ring.table(List.of(new RingGroup(1, "g1", 1)), 1);
     }
   }
 }

@@ -2,9 +2,9 @@ package dev.flotilla.balancer.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.cluster.ClusterEvent;
-import dev.flotilla.client.cluster.ClusterEvent.Kind;
-import dev.flotilla.client.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterEvent;
+import dev.flotilla.control.cluster.ClusterEvent.Kind;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import org.junit.jupiter.api.Test;
 
 final class FeedTest {

@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.world;
 
-import dev.flotilla.client.ring.RingGroup;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.ring.SlotTable;
 import java.util.Collections;
 import java.util.Map;
@@ -58,7 +59,7 @@ public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups,
     return TABLES.computeIfAbsent(
         prefix + groups.keySet(),
         ids ->
-            SlotTable.fromRing(
+            Ring.table(
                 groups.keySet().stream()
                     .map(group -> new RingGroup(group, prefix + group, 1))
                     .toList(),

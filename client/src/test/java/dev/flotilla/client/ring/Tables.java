@@ -1,0 +1,16 @@
+package dev.flotilla.client.ring;
+
+import dev.flotilla.slot.Slots;
+import java.util.stream.IntStream;
+
+/** Slot tables for tests. */
+public final class Tables {
+  private Tables() {}
+
+  /** The groups take the slots in turns. */
+  public static SlotTable of(long epoch, int... groups) {
+    return SlotTable.ofOwners(
+        IntStream.range(0, Slots.COUNT).mapToObj(slot -> groups[slot % groups.length]).toList(),
+        epoch);
+  }
+}

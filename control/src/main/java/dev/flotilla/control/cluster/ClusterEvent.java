@@ -1,0 +1,103 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.proto.admin.v1.EventKind;
+import dev.flotilla.proto.admin.v1.NodeEvent;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An event in a cluster.
+ *
+ * @param atMillis wall clock of the observer
+ * @param group name of the group; null = the whole node
+ * @param node name of the node concerned; null = none
+ * @param term 0 = none
+ * @param text one sentence
+ */
+public record ClusterEvent(
+    long atMillis,
+    Kind kind,
+    Severity severity,
+    @Nullable String group,
+    @Nullable String node,
+    long term,
+    String text) {
+
+  public enum Kind {
+    LEADER,
+    ELECTION,
+    MEMBERS,
+    SNAPSHOT,
+    FAILED,
+    DISK,
+    CONFIGURATION,
+    REACHABLE,
+    UNREACHABLE,
+    LEADERLESS,
+    QUORUM_LOST,
+    AVAILABLE,
+    STEP_DOWN,
+    CHAOS;
+
+    /** Whether an observer of the cluster detects it; no node reports it. */
+    public boolean isObservedExternally() {
+      return switch (this) {
+        case REACHABLE, UNREACHABLE, LEADERLESS, QUORUM_LOST, AVAILABLE -> true;
+        case LEADER, ELECTION, MEMBERS, SNAPSHOT, FAILED, DISK, CONFIGURATION, STEP_DOWN, CHAOS ->
+            false;
+      };
+    }
+
+    /** For example {@code step-down}. */
+    public String text() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+  }
+
+  public enum Severity {
+    INFO,
+    WARN,
+    BAD;
+
+    public String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Converts an event reported by a node. Empty for events that add nothing: a follower that knows
+   * its leader is implied by the leader's own event.
+   */
+  static Optional<ClusterEvent> of(String node, NodeEvent event) {
+    Kind kind =
+        switch (event.getKind()) {
+          case EVENT_KIND_LEADER -> Kind.LEADER;
+          case EVENT_KIND_CAMPAIGN -> Kind.ELECTION;
+          case EVENT_KIND_MEMBERS, EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Kind.MEMBERS;
+          case EVENT_KIND_SNAPSHOT -> Kind.SNAPSHOT;
+          case EVENT_KIND_FAILED -> Kind.FAILED;
+          case EVENT_KIND_DISK_FULL, EVENT_KIND_DISK_AVAILABLE -> Kind.DISK;
+          case EVENT_KIND_ADMIN, EVENT_KIND_STARTED, EVENT_KIND_STOPPING -> Kind.CONFIGURATION;
+          case EVENT_KIND_FOLLOWER, EVENT_KIND_NO_LEADER, EVENT_KIND_UNSPECIFIED, UNRECOGNIZED ->
+              null;
+        };
+    if (kind == null) {
+      return Optional.empty();
+    }
+    Severity severity =
+        switch (event.getKind()) {
+          case EVENT_KIND_FAILED, EVENT_KIND_DISK_FULL -> Severity.BAD;
+          case EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Severity.WARN;
+          case EVENT_KIND_CAMPAIGN -> event.getLostLeader() == 0 ? Severity.INFO : Severity.WARN;
+          default -> Severity.INFO;
+        };
+    String group = event.getGroup() == 0 ? null : event.getGroupName();
+    String text =
+        event.getKind() == EventKind.EVENT_KIND_ADMIN
+            ? event.getCaller() + ": " + event.getText() + ": " + event.getResult()
+            : event.getText();
+    return Optional.of(
+        new ClusterEvent(event.getAtMillis(), kind, severity, group, node, event.getTerm(), text));
+  }
+}

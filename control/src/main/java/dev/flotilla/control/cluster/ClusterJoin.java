@@ -1,0 +1,334 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.cluster.ClusterEvent.Kind;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView.Group;
+import dev.flotilla.control.cluster.ClusterView.Member;
+import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.control.cluster.ClusterView.State;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.proto.admin.v1.MemberStatus;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.PeerProgress;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Computes one {@link ClusterView}. */
+final class ClusterJoin {
+  static final IntFunction<String> NAMES_BY_ID = node -> "n" + node;
+
+  private final ClusterView before;
+  private final long atMillis;
+  private final IntFunction<String> names;
+  private final Map<Integer, GroupView> known = new TreeMap<>();
+
+  /** Node ids by address, from members lists and the previous view. */
+  private final Map<String, Integer> idsByAddress = new HashMap<>();
+
+  private final Map<Integer, Node> nodes = new TreeMap<>();
+  private final List<Node> unidentified = new ArrayList<>();
+
+  ClusterJoin(
+      ClusterView before,
+      long atMillis,
+      List<GroupView> known,
+      Map<String, NodeAnswer> answers,
+      IntFunction<String> names) {
+    this.names = names;
+    this.before = before;
+    this.atMillis = atMillis;
+    known.forEach(group -> this.known.put(group.id(), group));
+    learnAddresses(answers);
+    answers.forEach((address, answer) -> {
+      if (answer instanceof NodeAnswer.Answered(NodeStatus status)) {
+        nodes.put(status.getNode(), answering(address, status));
+      }
+    });
+    answers.forEach((address, answer) -> {
+      if (answer instanceof NodeAnswer.Unreachable(String reason)) {
+        addSilent(address, reason);
+      }
+    });
+  }
+
+  private void learnAddresses(Map<String, NodeAnswer> answers) {
+    before.nodes().forEach(node -> idsByAddress.put(node.address(), node.id()));
+    known.values().stream()
+        .flatMap(group -> group.members().stream())
+        .forEach(member -> idsByAddress.put(member.address(), member.node()));
+    answers.values().stream()
+        .flatMap(ClusterJoin::membersNamedBy)
+        .forEach(member -> idsByAddress.put(member.getAddress(), member.getNode()));
+  }
+
+  /** The members of all groups that the answering node hosts. */
+  static Stream<MemberStatus> membersNamedBy(NodeAnswer answer) {
+    return answer instanceof NodeAnswer.Answered(NodeStatus status)
+        ? status.getReplicasList().stream().flatMap(replica -> replica.getMembersList().stream())
+        : Stream.empty();
+  }
+
+  private Node answering(String address, NodeStatus status) {
+    Node last = before.node(status.getNode()).orElse(null);
+    long since = last != null && last.answers() ? last.sinceMillis() : atMillis;
+    String name = status.getName().isEmpty() ? names.apply(status.getNode()) : status.getName();
+    return new Node(status.getNode(), name, address, true, since, "", status);
+  }
+
+  private void addSilent(String address, String reason) {
+    int id = idsByAddress.getOrDefault(address, 0);
+    if (id == 0) {
+      unidentified.add(neverSeen(0, address, address, reason));
+    } else {
+      nodes.putIfAbsent(id, silent(id, address, reason));
+    }
+  }
+
+  private Node silent(int id, String address, String reason) {
+    Node last = before.node(id).orElseGet(() -> neverSeen(id, names.apply(id), address, reason));
+    long since = last.answers() ? atMillis : last.sinceMillis();
+    return new Node(id, last.name(), address, false, since, reason, last.status());
+  }
+
+  private Node neverSeen(int id, String name, String address, String reason) {
+    return new Node(id, name, address, false, atMillis, reason, NodeStatus.getDefaultInstance());
+  }
+
+  ClusterView view() {
+    TreeSet<Integer> ids = new TreeSet<>(known.keySet());
+    nodes.values().stream()
+        .flatMap(node -> node.status().getReplicasList().stream())
+        .forEach(replica -> ids.add(replica.getGroup()));
+    List<Group> groups = ids.stream().map(this::group).toList();
+    List<Node> all = new ArrayList<>(unidentified);
+    all.addAll(nodes.values());
+    String cluster =
+        nodes.values().stream()
+            .map(node -> node.status().getCluster())
+            .filter(id -> !id.isEmpty())
+            .findFirst()
+            .orElse(before.cluster());
+    return new ClusterView(atMillis, cluster, groups, all, events(groups));
+  }
+
+  /** A replica and the node that hosts it. */
+  private record Hosted(Node node, ReplicaStatus replica) {
+    boolean leads() {
+      return node.answers() && replica.getRole() == Role.ROLE_LEADER;
+    }
+
+    /** Orders replicas by how current their membership is; the last is the most current. */
+    static final Comparator<Hosted> BY_RECENCY =
+        Comparator.comparing(Hosted::leads)
+            .thenComparingLong(hosted -> hosted.leads() ? hosted.replica.getTerm() : 0)
+            .thenComparingLong(hosted -> hosted.replica.getMembershipTerm())
+            .thenComparingLong(hosted -> hosted.replica.getMembershipIndex());
+  }
+
+  private Group group(int id) {
+    Map<Integer, Hosted> hosted = new TreeMap<>();
+    for (Node node : nodes.values()) {
+      node.status().getReplicasList().stream()
+          .filter(replica -> replica.getGroup() == id)
+          .forEach(replica -> hosted.put(node.id(), new Hosted(node, replica)));
+    }
+    Hosted best = hosted.values().stream().max(Hosted.BY_RECENCY).orElse(null);
+    Hosted leader = best != null && best.leads() ? best : null;
+    ReplicaStatus newest = best == null ? ReplicaStatus.getDefaultInstance() : best.replica();
+    GroupView expected =
+        known.getOrDefault(id, new GroupView(id, newest.getGroupName(), GroupKind.KV, List.of()));
+    boolean hasMembership = newest.getMembersCount() > 0;
+    List<Member> members = new ArrayList<>();
+    Member leading = null;
+    long term = expected.term();
+    for (MemberStatus listed : hasMembership ? newest.getMembersList() : membership(expected)) {
+      Hosted replica =
+          Objects.requireNonNullElseGet(hosted.remove(listed.getNode()), () -> absent(listed));
+      members.add(member(replica, state(replica), listed.getVoter(), listed.getLeaving(), leader));
+      term = Math.max(term, replica.replica().getTerm());
+      if (replica.equals(leader)) {
+        leading = members.getLast();
+      }
+    }
+    List<Member> others = new ArrayList<>();
+    for (Hosted other : hosted.values()) {
+      // A replica that was unreachable when it was removed does not know of its removal.
+      State state = state(other);
+      others.add(member(other, state.isActive() ? State.REMOVED : state, false, false, leader));
+    }
+    boolean changing = hasMembership && !newest.getMembershipSettled();
+    Group group =
+        new Group(
+            id,
+            expected.name(),
+            expected.kind(),
+            expected.slots(),
+            leading,
+            term,
+            atMillis,
+            changing,
+            members,
+            others);
+    return group.since(since(group));
+  }
+
+  /** A member whose node has reported no replica of the group. */
+  private Hosted absent(MemberStatus member) {
+    Node node = nodes.get(member.getNode());
+    if (node == null) {
+      node = silent(member.getNode(), member.getAddress(), "its address is not known");
+    }
+    return new Hosted(node, ReplicaStatus.getDefaultInstance());
+  }
+
+  /** When the group last became available or unavailable for writes. */
+  private long since(Group group) {
+    Group last = before.group(group.id()).orElse(null);
+    if (last != null && last.takesWrites() == group.takesWrites()) {
+      return last.sinceMillis();
+    }
+    if (group.leader() != null) {
+      return atMillis;
+    }
+    long leaderlessMillis =
+        group.members().stream()
+            .filter(member -> member.node().answers())
+            .mapToLong(ClusterJoin::leaderlessMillis)
+            .min()
+            .orElse(0);
+    // A former leader's "time since leader contact" includes the time it was leader.
+    return Math.max(last == null ? 0 : before.atMillis(), atMillis - leaderlessMillis);
+  }
+
+  private static long leaderlessMillis(Member member) {
+    Long sinceContact = member.sinceContactMillis();
+    return sinceContact == null ? member.node().status().getUptimeMillis() : sinceContact;
+  }
+
+  private static List<MemberStatus> membership(GroupView known) {
+    return known.members().stream()
+        .map(member ->
+            MemberStatus.newBuilder()
+                .setNode(member.node())
+                .setAddress(member.address())
+                .setVoter(member.voter())
+                .build())
+        .toList();
+  }
+
+  private static Member member(
+      Hosted hosted, State state, boolean voter, boolean leaving, @Nullable Hosted leader) {
+    ReplicaStatus replica = hosted.replica();
+    Long lag = null;
+    Long sinceContact = null;
+    if (leader == null) {
+      if (hosted.node().answers() && replica.hasSinceLeaderContactMillis()) {
+        sinceContact = replica.getSinceLeaderContactMillis();
+      }
+    } else if (hosted.node().equals(leader.node())) {
+      lag = 0L;
+      sinceContact = 0L;
+    } else {
+      for (PeerProgress peer : leader.replica().getPeersList()) {
+        if (peer.getNode() == hosted.node().id()) {
+          lag = Math.max(0, leader.replica().getLastIndex() - peer.getMatchIndex());
+          sinceContact = peer.getSinceContactMillis();
+        }
+      }
+    }
+    return new Member(hosted.node(), state, replica, voter, leaving, lag, sinceContact);
+  }
+
+  private static State state(Hosted hosted) {
+    ReplicaStatus replica = hosted.replica();
+    if (!hosted.node().answers()) {
+      return State.UNREACHABLE;
+    }
+    if (replica.getGroup() == 0) {
+      return State.JOINING; // the node runs, but does not host the group yet
+    }
+    if (replica.getRole() == Role.ROLE_FAILED) {
+      return State.FAILED;
+    }
+    return switch (replica.getMembershipStatus()) {
+      case MEMBERSHIP_STATUS_JOINING -> State.JOINING;
+      case MEMBERSHIP_STATUS_REPLACED -> State.REPLACED;
+      case MEMBERSHIP_STATUS_REMOVED -> State.REMOVED;
+      case MEMBERSHIP_STATUS_MEMBER, MEMBERSHIP_STATUS_UNSPECIFIED, UNRECOGNIZED ->
+          switch (replica.getRole()) {
+            case ROLE_LEADER -> State.LEADER;
+            case ROLE_CANDIDATE -> State.CANDIDATE;
+            case ROLE_LEARNER -> State.LEARNER;
+            case ROLE_FAILED -> State.FAILED;
+            case ROLE_FOLLOWER, ROLE_UNSPECIFIED, UNRECOGNIZED -> State.FOLLOWER;
+          };
+    };
+  }
+
+  /**
+   * Events reported by nodes, and changes of reachability and leadership since the previous view.
+   */
+  private List<ClusterEvent> events(List<Group> groups) {
+    List<ClusterEvent> events = new ArrayList<>();
+    for (Node node : nodes.values()) {
+      Optional<Node> last = before.node(node.id());
+      if (last.isPresent() && last.get().answers() != node.answers()) {
+        events.add(reachability(node));
+      }
+      if (node.answers()) {
+        node.status().getEventsList().stream()
+            .map(event -> ClusterEvent.of(node.name(), event))
+            .flatMap(Optional::stream)
+            .forEach(events::add);
+      }
+    }
+    groups.forEach(group ->
+        before.group(group.id()).flatMap(last -> availability(last, group)).ifPresent(events::add));
+    events.sort(Comparator.comparingLong(ClusterEvent::atMillis));
+    return events;
+  }
+
+  private ClusterEvent reachability(Node node) {
+    return node.answers()
+        ? event(node, Kind.REACHABLE, Severity.INFO, " answers again")
+        : event(node, Kind.UNREACHABLE, Severity.BAD, " does not answer");
+  }
+
+  /** The event for a change in the group's write availability, if any. */
+  private Optional<ClusterEvent> availability(Group last, Group now) {
+    if (last.hasQuorum() && !now.hasQuorum()) {
+      Severity severity = now.isMeta() ? Severity.WARN : Severity.BAD;
+      return event(now, Kind.QUORUM_LOST, severity, " takes no writes: " + now.answeringVoters());
+    }
+    if (last.leader() != null && now.leader() == null) {
+      return event(now, Kind.LEADERLESS, Severity.WARN, " has no leader that answers");
+    }
+    long seconds = (atMillis - last.sinceMillis()) / 1_000;
+    return !last.takesWrites() && now.takesWrites()
+        ? event(now, Kind.AVAILABLE, Severity.INFO, " takes writes again, after " + seconds + " s")
+        : Optional.empty();
+  }
+
+  private ClusterEvent event(Node node, Kind kind, Severity severity, String text) {
+    return new ClusterEvent(atMillis, kind, severity, null, node.name(), 0, node.name() + text);
+  }
+
+  private Optional<ClusterEvent> event(Group group, Kind kind, Severity severity, String text) {
+    String name = group.name();
+    return Optional.of(
+        new ClusterEvent(atMillis, kind, severity, name, null, group.term(), name + text));
+  }
+}

@@ -1,0 +1,134 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.proto.admin.v1.MemberStatus;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import io.grpc.Deadline;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Requests the status of all nodes of a cluster, including nodes that the answers name. Has no
+ * timer: the caller decides how often to poll. Keeps the last view, which supplies the last known
+ * status of unreachable nodes. Thread-safe.
+ */
+public final class ClusterMonitor {
+  /** Maximum number of nodes per poll. */
+  static final int MAX_NODES = 256;
+
+  private final ClusterAdmin admin;
+  private final LongSupplier wallMillis;
+  private final Duration timeout;
+  private final boolean stateHash;
+  private final IntFunction<String> names;
+
+  // Guarded by this.
+  private final Map<String, Long> lastEvents = new HashMap<>();
+  private ClusterView last = ClusterView.EMPTY;
+
+  /**
+   * @param timeout for one poll of all nodes
+   * @param stateHash whether replicas compute their state hash, which reads the whole state
+   */
+  public ClusterMonitor(
+      ClusterAdmin admin, LongSupplier wallMillis, Duration timeout, boolean stateHash) {
+    this(admin, wallMillis, timeout, stateHash, ClusterJoin.NAMES_BY_ID);
+  }
+
+  /**
+   * @param names fallback names by id, for nodes that have never answered
+   */
+  public ClusterMonitor(
+      ClusterAdmin admin,
+      LongSupplier wallMillis,
+      Duration timeout,
+      boolean stateHash,
+      IntFunction<String> names) {
+    this.names = names;
+    this.admin = admin;
+    this.wallMillis = wallMillis;
+    this.timeout = timeout;
+    this.stateHash = stateHash;
+  }
+
+  /**
+   * Queries all nodes at once.
+   *
+   * @param known groups whose members are queried
+   * @param addresses {@code host:port} of further nodes' gRPC servers
+   * @return completes normally, within the timeout
+   */
+  public CompletableFuture<ClusterView> fetchView(
+      List<GroupView> known, Collection<String> addresses) {
+    Stream<String> members =
+        known.stream().flatMap(group -> group.members().stream()).map(GroupView.Member::address);
+    Poll poll = new Poll();
+    return poll.query(Stream.concat(members, addresses.stream()))
+        .thenApply(_ -> {
+          admin.retainOnly(poll.queried);
+          return join(known, poll.answers);
+        });
+  }
+
+  private final class Poll {
+    private final Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
+
+    // Guarded by this until all queries have completed.
+    final Set<String> queried = new HashSet<>();
+    final Map<String, NodeAnswer> answers = new LinkedHashMap<>();
+
+    /** Queries the new addresses, and then those that their answers name. */
+    CompletableFuture<Void> query(Stream<String> addresses) {
+      // All addresses are claimed first, so that the limit cuts off named nodes, not known ones.
+      List<String> claimed = addresses.filter(this::claim).toList();
+      return CompletableFuture.allOf(
+          claimed.stream().map(this::ask).toArray(CompletableFuture<?>[]::new));
+    }
+
+    private synchronized boolean claim(String address) {
+      return !address.isEmpty() && queried.size() < MAX_NODES && queried.add(address);
+    }
+
+    private CompletableFuture<Void> ask(String address) {
+      return admin
+          .status(address, request(address), deadline)
+          .thenCompose(answer -> {
+            synchronized (this) {
+              answers.put(address, answer);
+            }
+            return query(ClusterJoin.membersNamedBy(answer).map(MemberStatus::getAddress));
+          });
+    }
+  }
+
+  private synchronized StatusRequest request(String address) {
+    return StatusRequest.newBuilder()
+        .setStateHash(stateHash)
+        .setEventsAfter(lastEvents.getOrDefault(address, 0L))
+        .build();
+  }
+
+  private synchronized ClusterView join(List<GroupView> known, Map<String, NodeAnswer> answers) {
+    lastEvents.keySet().retainAll(answers.keySet());
+    answers.forEach((address, answer) -> {
+      if (answer instanceof NodeAnswer.Answered(NodeStatus status)) {
+        // Events are in ascending order.
+        status.getEventsList().forEach(event -> lastEvents.put(address, event.getNumber()));
+      }
+    });
+    last = new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names).view();
+    return last;
+  }
+}

@@ -1,0 +1,239 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster at one moment, joined from the status of its nodes.
+ *
+ * @param cluster the cluster's id; empty before any node answered
+ * @param groups ascending by id
+ * @param nodes ascending by id; those without an id come first
+ * @param events since the previous view, ascending by time
+ */
+public record ClusterView(
+    long atMillis,
+    String cluster,
+    List<Group> groups,
+    List<Node> nodes,
+    List<ClusterEvent> events) {
+
+  public static final ClusterView EMPTY = new ClusterView(0, "", List.of(), List.of(), List.of());
+
+  public ClusterView {
+    groups = List.copyOf(groups);
+    nodes = List.copyOf(nodes);
+    events = List.copyOf(events);
+  }
+
+  /**
+   * Joins the nodes' answers. A pure function.
+   *
+   * <p>If two replicas claim leadership, the one in the newer term wins. A group's members come
+   * from its leader; without a leader, from the newest membership in any log; before any node
+   * answered, from {@code known}.
+   *
+   * @param before supplies the last known status of silent nodes
+   * @param known groups known to the caller; may be empty
+   * @param answers by the address queried
+   */
+  public static ClusterView of(
+      ClusterView before, long atMillis, List<GroupView> known, Map<String, NodeAnswer> answers) {
+    return new ClusterJoin(before, atMillis, known, answers, ClusterJoin.NAMES_BY_ID).view();
+  }
+
+  /** The cluster's problems and their remedies. */
+  public Diagnosis diagnosis() {
+    return Diagnosis.of(this);
+  }
+
+  /** Restricts this view to one group; null keeps all groups. */
+  public ClusterView only(@Nullable String group) {
+    return group == null
+        ? this
+        : new ClusterView(
+            atMillis,
+            cluster,
+            groups.stream().filter(each -> each.name().equals(group)).toList(),
+            nodes,
+            events);
+  }
+
+  public Optional<Group> group(int id) {
+    return groups.stream().filter(group -> group.id() == id).findFirst();
+  }
+
+  public Optional<Node> node(int id) {
+    return nodes.stream().filter(node -> node.id() == id).findFirst();
+  }
+
+  /**
+   * A node.
+   *
+   * @param id 0 = an unreachable address that no other node lists
+   * @param address {@code host:port} of its gRPC server; empty when unknown
+   * @param sinceMillis wall-clock time of the last change of {@code answers}
+   * @param problem why it does not answer; empty when it does
+   * @param status its last answer; all fields are 0 or empty before the first
+   */
+  public record Node(
+      int id,
+      String name,
+      String address,
+      boolean answers,
+      long sinceMillis,
+      String problem,
+      NodeStatus status) {}
+
+  /**
+   * A Raft group.
+   *
+   * @param kind defaults to {@code KV} for a group known only from node status, which has no kind
+   * @param slots how many it owns; 0 when unknown
+   * @param leader the reachable leader of the newest term; null = none
+   * @param term the newest known
+   * @param sinceMillis estimated wall-clock time of the last change in write availability
+   * @param changing whether a change of members is in progress
+   * @param members ascending by node
+   * @param others replicas that are not members, or not yet; ascending by node
+   */
+  public record Group(
+      int id,
+      String name,
+      GroupKind kind,
+      int slots,
+      @Nullable Member leader,
+      long term,
+      long sinceMillis,
+      boolean changing,
+      List<Member> members,
+      List<Member> others) {
+
+    public Group {
+      members = List.copyOf(members);
+      others = List.copyOf(others);
+    }
+
+    /** Whether this is the control-plane group. Data requests do not depend on it. */
+    boolean isMeta() {
+      return GroupView.isMeta(name, kind);
+    }
+
+    Group since(long millis) {
+      return new Group(id, name, kind, slots, leader, term, millis, changing, members, others);
+    }
+
+    public Optional<Member> member(int node) {
+      return members.stream().filter(member -> member.node().id() == node).findFirst();
+    }
+
+    /** Voters, without those that a change in progress removes. */
+    public List<Member> voters() {
+      return members.stream().filter(member -> member.voter() && !member.leaving()).toList();
+    }
+
+    /** Voters that do not count towards a quorum now. */
+    public List<Member> missingVoters() {
+      return voters().stream()
+          .filter(member -> !member.state().isActive() && !member.isHeardByLeader())
+          .toList();
+    }
+
+    /** How many missing voters must return for a quorum; 0 = the group has one. */
+    public int lackingForQuorum() {
+      int voters = voters().size();
+      return Math.max(0, voters / 2 + 1 - (voters - missingVoters().size()));
+    }
+
+    /** As in {@code 1 of 3 voters answers}. */
+    String answeringVoters() {
+      int voters = voters().size();
+      int answering = voters - missingVoters().size();
+      return answering + " of " + voters + " voters " + (answering == 1 ? "answers" : "answer");
+    }
+
+    public boolean hasQuorum() {
+      return lackingForQuorum() == 0;
+    }
+
+    /** Whether the group has a quorum and a reachable leader whose state serves clients. */
+    public boolean takesWrites() {
+      return leader != null
+          && leader.replica().getAppliedIndex() > 0
+          && leader.replica().getOutOfService().isEmpty()
+          && hasQuorum();
+    }
+
+    public long commitIndex() {
+      return members.stream()
+          .mapToLong(member -> member.replica().getCommitIndex())
+          .max()
+          .orElse(0);
+    }
+  }
+
+  /**
+   * A replica of a group.
+   *
+   * @param replica its last status; all fields are 0 or empty before the first
+   * @param leaving an outgoing voter of a change in progress
+   * @param lag entries of the leader's log that the replica is not known to have; null without a
+   *     leader
+   * @param sinceContactMillis since the last contact between it and the leader; null when unknown
+   */
+  public record Member(
+      Node node,
+      State state,
+      ReplicaStatus replica,
+      boolean voter,
+      boolean leaving,
+      @Nullable Long lag,
+      @Nullable Long sinceContactMillis) {
+    /** Longer than the time after which a leader without a quorum steps down. */
+    private static final long RECENT_CONTACT_MILLIS = 2_000;
+
+    /** Whether the node is unreachable from here but still responds to the group's leader. */
+    boolean isHeardByLeader() {
+      return state == State.UNREACHABLE
+          && lag != null
+          && sinceContactMillis != null
+          && sinceContactMillis < RECENT_CONTACT_MILLIS;
+    }
+
+    /** Why the replica does not work, in a few words; empty when it does. */
+    public String problem() {
+      return node.answers() ? replica.getFailure() : node.problem();
+    }
+  }
+
+  /** State of a replica, as it reports itself or as others see it. */
+  public enum State {
+    LEADER,
+    FOLLOWER,
+    CANDIDATE,
+    LEARNER,
+    /** Stopped after an error. */
+    FAILED,
+    /** Waits to become a member. */
+    JOINING,
+    /** Lost its data, so another incarnation of its node is registered. */
+    REPLACED,
+    REMOVED,
+    /** Did not answer when last queried. */
+    UNREACHABLE;
+
+    /** Whether a voter in this state counts towards a quorum. */
+    public boolean isActive() {
+      return switch (this) {
+        case LEADER, FOLLOWER, CANDIDATE, LEARNER -> true;
+        case FAILED, JOINING, REPLACED, REMOVED, UNREACHABLE -> false;
+      };
+    }
+  }
+}

@@ -1,0 +1,351 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView.Group;
+import dev.flotilla.control.cluster.ClusterView.Member;
+import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.control.cluster.ClusterView.State;
+import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A cluster's problems and their remedies, as shown by the command line, the readiness probe and
+ * the dashboard. A pure function of a {@link ClusterView}.
+ *
+ * @param findings the most severe first; empty when all is well
+ * @param lostShare share of all keys, from 0 to 1, whose group takes no writes; 0 when the groups'
+ *     slots are not known
+ * @param conclusion one sentence about the whole cluster
+ */
+public record Diagnosis(List<Finding> findings, double lostShare, String conclusion) {
+  /** A voter this many entries behind its leader counts as lagging. */
+  static final long FAR_BEHIND = 10_000;
+
+  static final long SLOW_FSYNC_MICROS = 100_000;
+
+  /** An election that takes longer is considered stuck. */
+  static final long ELECTION_MILLIS = 5_000;
+
+  private static final long RECENT_MILLIS = 5_000;
+  private static final int MAX_NAMED = 4;
+  private static final String FREE_SPACE = "free space outside the node's folder";
+
+  public Diagnosis {
+    findings = List.copyOf(findings);
+  }
+
+  /** Whether every group with clients' data takes writes. */
+  public boolean isServing() {
+    return findings.stream().noneMatch(finding -> finding.severity() == Severity.BAD);
+  }
+
+  public static Diagnosis of(ClusterView view) {
+    return new Examination(view).diagnosis();
+  }
+
+  /** As in {@code g1, g2 and g3}, or {@code g1, g2, g3 and 7 more}. */
+  static String list(List<String> names, String word) {
+    int size = names.size();
+    if (size <= 1) {
+      return String.join("", names);
+    }
+    int shown = size <= MAX_NAMED ? size - 1 : MAX_NAMED - 1;
+    String last = size <= MAX_NAMED ? names.getLast() : size - shown + " more";
+    return String.join(", ", names.subList(0, shown)) + " " + word + " " + last;
+  }
+
+  private static final class Examination {
+    private final ClusterView view;
+    private final List<Finding> findings = new ArrayList<>();
+
+    /** Stopped nodes already mentioned in a finding about a group. */
+    private final Set<Integer> named = new HashSet<>();
+
+    Examination(ClusterView view) {
+      this.view = view;
+    }
+
+    Diagnosis diagnosis() {
+      List<Group> unavailable = view.groups().stream().filter(group -> !isWritable(group)).toList();
+      unavailable.forEach(this::examine);
+      view.nodes().forEach(this::examine);
+      view.groups().stream().filter(Group::takesWrites).forEach(this::examineMembers);
+      double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
+      Comparator<Finding> worstFirst =
+          Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);
+      return new Diagnosis(
+          merged().stream().sorted(worstFirst).toList(), share, conclusion(unavailable, share));
+    }
+
+    private static boolean isWritable(Group group) {
+      return group.takesWrites()
+          && group.leader() != null
+          && !group.leader().node().status().getDiskFull();
+    }
+
+    private String conclusion(List<Group> unavailable, double share) {
+      if (view.groups().isEmpty()) {
+        return "No group is known.";
+      }
+      List<String> data =
+          unavailable.stream().filter(group -> !group.isMeta()).map(Group::name).toList();
+      if (data.isEmpty() && !unavailable.isEmpty()) {
+        return "Every group with data takes writes.";
+      }
+      if (!unavailable.isEmpty()) {
+        String names = list(data, "and");
+        String keys =
+            share == 0 ? "" : String.format(Locale.ROOT, ": %.0f %% of all keys", 100 * share);
+        return names + (data.size() == 1 ? " takes" : " take") + " no writes" + keys + ".";
+      }
+      return "Every group takes writes" + (findings.isEmpty() ? " and all members answer." : ".");
+    }
+
+    /** Explains why a group accepts no writes. */
+    private void examine(Group group) {
+      int lacking = group.lackingForQuorum();
+      Member leader = group.leader();
+      if (lacking > 0) {
+        withoutQuorum(group, lacking);
+      } else if (leader == null) {
+        boolean stuck = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
+        add(
+            group,
+            group.answeringVoters() + (stuck ? ", but elect no leader" : " and elect a leader"),
+            stuck
+                ? "check the network between them, and their disks"
+                : "wait, that takes a second or two",
+            List.of("flotilla members " + group.name()),
+            Runbook.NO_LEADER_SEEN);
+      } else if (leader.node().status().getDiskFull()) {
+        String cause = "the disk of its leader " + leader.node().name() + " is full";
+        add(group, cause, FREE_SPACE, List.of(), Runbook.DISK_FULL);
+      } else {
+        String reason = leader.replica().getOutOfService();
+        add(
+            group,
+            "its leader " + leader.node().name() + (reason.isEmpty() ? " begins" : " " + reason),
+            "wait; if it lasts, look at the log of " + leader.node().name(),
+            List.of(),
+            Runbook.NO_LEADER);
+      }
+    }
+
+    private void withoutQuorum(Group group, int lacking) {
+      List<Member> stopped =
+          group.missingVoters().stream()
+              .filter(
+                  member -> member.state() == State.UNREACHABLE || member.state() == State.FAILED)
+              .toList();
+      if (stopped.size() < lacking) {
+        add(
+            group,
+            "too few voters hold its data",
+            "if they lost it, keep every disk as it is",
+            List.of(),
+            Runbook.NO_LEADER);
+        return;
+      }
+      stopped.forEach(member -> named.add(member.node().id()));
+      add(
+          group,
+          group.answeringVoters(),
+          start(stopped, lacking),
+          stopped.stream()
+              .filter(member -> member.state() == State.UNREACHABLE)
+              .limit(lacking)
+              .map(member -> "flotilla node " + member.node().name())
+              .toList(),
+          Runbook.NO_LEADER);
+    }
+
+    /** As in {@code start n2 or n4}; a failed replica needs a restart of its node. */
+    private static String start(List<Member> stopped, int needed) {
+      if (needed > 1 && needed < stopped.size()) {
+        List<String> all = stopped.stream().map(member -> member.node().name()).toList();
+        return "start " + needed + " of " + list(all, "and");
+      }
+      List<String> names = new ArrayList<>();
+      String verb = "";
+      for (Member member : stopped) {
+        String next = member.state() == State.FAILED ? "restart " : "start ";
+        names.add((next.equals(verb) ? "" : next) + member.node().name());
+        verb = next;
+      }
+      return list(names, needed == 1 ? "or" : "and");
+    }
+
+    private void examine(Node node) {
+      if (!node.answers()) {
+        examineUnreachable(node);
+        return;
+      }
+      boolean leads =
+          view.groups().stream()
+              .map(Group::leader)
+              .anyMatch(leader -> leader != null && leader.node().equals(node));
+      if (node.status().getDiskFull() && !leads) {
+        add(node, List.of(), "its disk is full", FREE_SPACE, Runbook.DISK_FULL);
+      }
+      if (node.status().getFsyncP99Micros() > SLOW_FSYNC_MICROS) {
+        add(
+            node,
+            List.of(),
+            "one fsync in a hundred takes more than 100 ms",
+            "see what else uses the disk",
+            Runbook.SLOW_FSYNC);
+      }
+    }
+
+    private void examineUnreachable(Node node) {
+      List<Group> groups =
+          view.groups().stream()
+              .filter(group -> group.member(node.id()).map(Member::voter).orElse(false))
+              .toList();
+      if (groups.isEmpty() || named.contains(node.id())) {
+        return;
+      }
+      // Right after a crash, the leader's last contact with the node is still recent.
+      boolean isRecent =
+          node.status().getNode() != 0 && view.atMillis() - node.sinceMillis() < RECENT_MILLIS;
+      if (!isRecent && groups.stream().anyMatch(group -> isHeard(group, node))) {
+        add(
+            node,
+            names(groups),
+            node.problem() + " here, but its leader hears it",
+            "check the network from here to " + node.address(),
+            Runbook.NODE_DOWN);
+        return;
+      }
+      List<String> endangered =
+          groups.stream()
+              .filter(group -> group.takesWrites() && !canLoseOne(group))
+              .map(Group::name)
+              .toList();
+      String next =
+          endangered.isEmpty() ? "" : ", and the next loss stops " + list(endangered, "and");
+      findings.add(
+          new Finding(
+              Severity.WARN,
+              names(groups),
+              List.of(node.name()),
+              node.problem() + next,
+              "start " + node.name(),
+              List.of("flotilla node " + node.name()),
+              Runbook.NODE_DOWN,
+              silentSince(node, groups)));
+    }
+
+    /** The earlier of a leader's last contact with the node and the first failed poll. */
+    private long silentSince(Node node, List<Group> groups) {
+      return groups.stream()
+          .flatMap(group -> group.member(node.id()).stream())
+          .map(Member::sinceContactMillis)
+          .filter(sinceContact -> sinceContact != null && sinceContact < view.atMillis())
+          .mapToLong(sinceContact -> view.atMillis() - sinceContact)
+          .reduce(node.sinceMillis(), Math::min);
+    }
+
+    private static boolean isHeard(Group group, Node node) {
+      return group.member(node.id()).map(Member::isHeardByLeader).orElse(false);
+    }
+
+    private static boolean canLoseOne(Group group) {
+      int voters = group.voters().size();
+      return voters - group.missingVoters().size() - 1 > voters / 2;
+    }
+
+    private void examineMembers(Group group) {
+      for (Member member : group.voters()) {
+        Long lag = member.lag();
+        if (member.state() == State.FAILED) {
+          add(
+              member.node(),
+              List.of(group.name()),
+              "its replica of " + group.name() + " stopped: " + member.problem(),
+              "save its log, then restart it",
+              Runbook.REPLICA_FAILED);
+        } else if (member.node().answers() && !member.state().isActive()) {
+          add(
+              member.node(),
+              List.of(group.name()),
+              "it has lost its data of " + group.name(),
+              "wait until the leader has sent it again",
+              Runbook.FOLLOWER_SILENT);
+        } else if (lag != null && lag >= FAR_BEHIND && member.node().answers()) {
+          add(
+              member.node(),
+              List.of(group.name()),
+              "it is far behind the leader of " + group.name(),
+              "wait; if it does not catch up, compare its disk and load with the others",
+              Runbook.FOLLOWER_LAGGING);
+        }
+      }
+    }
+
+    private void add(
+        Group group, String cause, String remedy, List<String> commands, Runbook runbook) {
+      findings.add(
+          new Finding(
+              group.isMeta() ? Severity.WARN : Severity.BAD,
+              List.of(group.name()),
+              List.of(group.name()),
+              cause,
+              remedy,
+              commands,
+              runbook,
+              group.sinceMillis()));
+    }
+
+    private void add(Node node, List<String> groups, String cause, String remedy, Runbook runbook) {
+      findings.add(
+          new Finding(
+              Severity.WARN,
+              groups,
+              List.of(node.name()),
+              cause,
+              remedy,
+              List.of(),
+              runbook,
+              node.answers() ? 0 : node.sinceMillis()));
+    }
+
+    /** Merges findings with the same cause and remedy. */
+    private List<Finding> merged() {
+      Map<List<Object>, Finding> merged = new LinkedHashMap<>();
+      for (Finding finding : findings) {
+        merged.merge(
+            List.of(finding.severity(), finding.cause(), finding.remedy(), finding.runbook()),
+            finding,
+            (one, other) ->
+                new Finding(
+                    one.severity(),
+                    union(one.groups(), other.groups()),
+                    union(one.subjects(), other.subjects()),
+                    one.cause(),
+                    one.remedy(),
+                    one.commands(),
+                    one.runbook(),
+                    Math.min(one.sinceMillis(), other.sinceMillis())));
+      }
+      return List.copyOf(merged.values());
+    }
+
+    private static List<String> union(List<String> one, List<String> other) {
+      return Stream.concat(one.stream(), other.stream()).distinct().toList();
+    }
+
+    private static List<String> names(List<Group> groups) {
+      return groups.stream().map(Group::name).toList();
+    }
+  }
+}

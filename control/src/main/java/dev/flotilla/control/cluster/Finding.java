@@ -1,0 +1,59 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import java.util.List;
+
+/**
+ * One problem of a cluster and its remedy.
+ *
+ * @param severity {@code BAD}: clients fail now. {@code WARN}: none fails yet
+ * @param groups names of the affected groups; may be empty
+ * @param subjects names of the groups or nodes that the cause is about
+ * @param cause as in {@code 1 of 3 voters answers}
+ * @param remedy as in {@code start n2 or n4}
+ * @param commands to paste, for a cluster in {@code ./flotilla-data}; may be empty
+ * @param sinceMillis estimated wall-clock time when the problem started
+ */
+public record Finding(
+    Severity severity,
+    List<String> groups,
+    List<String> subjects,
+    String cause,
+    String remedy,
+    List<String> commands,
+    Runbook runbook,
+    long sinceMillis) {
+
+  public Finding {
+    groups = List.copyOf(groups);
+    subjects = List.copyOf(subjects);
+    commands = List.copyOf(commands);
+  }
+
+  /** As in {@code g1: 1 of 3 voters answers; start n2 or n4}. */
+  public String text() {
+    return Diagnosis.list(subjects, "and") + ": " + cause + "; " + remedy;
+  }
+
+  /** A section of {@code docs/runbook.md}. */
+  public enum Runbook {
+    NO_LEADER("FlotillaNoLeader"),
+    NO_LEADER_SEEN("FlotillaNoLeaderSeen"),
+    NODE_DOWN("FlotillaNodeDown"),
+    REPLICA_FAILED("FlotillaReplicaFailed"),
+    FOLLOWER_LAGGING("FlotillaFollowerLagging"),
+    FOLLOWER_SILENT("FlotillaFollowerSilent"),
+    DISK_FULL("FlotillaDiskFull"),
+    SLOW_FSYNC("FlotillaSlowFsync");
+
+    private final String heading;
+
+    Runbook(String heading) {
+      this.heading = heading;
+    }
+
+    public String heading() {
+      return heading;
+    }
+  }
+}

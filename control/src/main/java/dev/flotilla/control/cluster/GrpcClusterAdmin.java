@@ -1,0 +1,206 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
+import dev.flotilla.proto.admin.v1.AdminGrpc;
+import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;
+import dev.flotilla.proto.admin.v1.BootstrapReply;
+import dev.flotilla.proto.admin.v1.BootstrapRequest;
+import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
+import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.admin.v1.ChangeStage;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.StreamObserver;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Admin services over gRPC. Connects to a node on first use. */
+public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
+  private final Network network;
+
+  // Guarded by this.
+  private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private boolean closed;
+
+  public GrpcClusterAdmin(Network network) {
+    this.network = network;
+  }
+
+  @Override
+  public CompletableFuture<NodeAnswer> status(
+      String address, StatusRequest request, Deadline deadline) {
+    return call(
+            address, deadline, new Call<NodeStatus>(), (stub, call) -> stub.status(request, call))
+        .thenApply(call ->
+            call.last != null
+                ? new NodeAnswer.Answered(call.last)
+                : new NodeAnswer.Unreachable(call.problem()));
+  }
+
+  @Override
+  public CompletableFuture<Optional<TransferLeadershipReply>> transferLeadership(
+      String address, TransferLeadershipRequest request, Deadline deadline) {
+    Call<TransferLeadershipReply> transfer = new Call<>();
+    return call(address, deadline, transfer, (stub, call) -> stub.transferLeadership(request, call))
+        .thenApply(call -> {
+          if (!call.isDenied()) {
+            return Optional.ofNullable(call.last);
+          }
+          TransferLeadershipReply.Builder denial = TransferLeadershipReply.newBuilder();
+          denial.addTransfersBuilder().setGroup(request.getGroup()).setMessage(call.description());
+          return Optional.of(denial.build());
+        });
+  }
+
+  @Override
+  public CompletableFuture<Optional<ChangeMembersProgress>> changeMembers(
+      String address,
+      ChangeMembersRequest request,
+      Deadline deadline,
+      Consumer<ChangeMembersProgress> onStep) {
+    return call(
+            address,
+            deadline,
+            new Call<>(onStep),
+            (stub, call) -> stub.changeMembers(request, call))
+        .thenApply(call -> {
+          if (call.status.getCode() == Status.Code.INVALID_ARGUMENT) {
+            throw new IllegalArgumentException(call.description());
+          }
+          return call.isDenied()
+              ? Optional.of(
+                  ChangeMembersProgress.newBuilder()
+                      .setStage(ChangeStage.CHANGE_STAGE_NOT_APPLIED)
+                      .setMessage(call.description())
+                      .build())
+              : Optional.ofNullable(call.last);
+        });
+  }
+
+  /**
+   * Bootstraps the groups of a node that has no data.
+   *
+   * @return why it refused; empty when it accepted, or has its groups already
+   */
+  public CompletableFuture<Optional<String>> bootstrap(String address, Deadline deadline) {
+    BootstrapRequest request = BootstrapRequest.getDefaultInstance();
+    return call(
+            address,
+            deadline,
+            new Call<BootstrapReply>(),
+            (stub, call) -> stub.bootstrap(request, call))
+        .thenApply(call ->
+            call.last != null
+                ? Optional.empty()
+                : Optional.of(call.isDenied() ? call.description() : call.problem()));
+  }
+
+  /** Starts the call. The future completes normally when the call has ended, in whatever way. */
+  private <T> CompletableFuture<Call<T>> call(
+      String address, Deadline deadline, Call<T> call, BiConsumer<AdminStub, Call<T>> method) {
+    try {
+      ManagedChannel channel = channel(address);
+      // Reconnects at once instead of after gRPC's exponential back-off.
+      channel.resetConnectBackoff();
+      method.accept(AdminGrpc.newStub(channel).withDeadline(deadline), call);
+    } catch (StatusException e) {
+      call.onError(e);
+    }
+    return call.ended;
+  }
+
+  private synchronized ManagedChannel channel(String address) throws StatusException {
+    if (closed) {
+      throw Status.CANCELLED.asException();
+    }
+    try {
+      return channels.computeIfAbsent(
+          address,
+          _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
+    } catch (IllegalArgumentException e) {
+      throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException();
+    }
+  }
+
+  @Override
+  public synchronized void retainOnly(Collection<String> addresses) {
+    Map<String, ManagedChannel> unwanted = new HashMap<>(channels);
+    addresses.forEach(unwanted::remove);
+    channels.keySet().removeAll(unwanted.keySet());
+    unwanted.values().forEach(ManagedChannel::shutdown);
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    channels.values().forEach(ManagedChannel::shutdownNow);
+    channels.clear();
+  }
+
+  /** Keeps the last message of a call, and the status that the call ends with. */
+  private static final class Call<T> implements StreamObserver<T> {
+    final CompletableFuture<Call<T>> ended = new CompletableFuture<>();
+    @Nullable T last;
+    Status status = Status.OK;
+
+    /** Receives every message but the last. */
+    private final Consumer<T> onStep;
+
+    Call() {
+      this(_ -> {});
+    }
+
+    Call(Consumer<T> onStep) {
+      this.onStep = onStep;
+    }
+
+    boolean isDenied() {
+      return status.getCode() == Status.Code.PERMISSION_DENIED;
+    }
+
+    String description() {
+      return String.valueOf(status.getDescription());
+    }
+
+    /** Why there is no message, in a few words. */
+    String problem() {
+      return switch (status.getCode()) {
+        case UNAVAILABLE -> "down";
+        case INVALID_ARGUMENT -> description();
+        default -> "does not answer";
+      };
+    }
+
+    @Override
+    public void onNext(T message) {
+      if (last != null) {
+        onStep.accept(last);
+      }
+      last = message;
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      status = Status.fromThrowable(failure);
+      onCompleted();
+    }
+
+    @Override
+    public void onCompleted() {
+      ended.complete(this);
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package dev.flotilla.control.ring;
+
+import dev.flotilla.client.ring.SlotTable;
+import java.util.stream.IntStream;
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import dev.flotilla.slot.Slots;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The consistent-hash ring (Karger et al., 1997): a circle of 2^64 positions on which groups own
+ * arcs.
+ *
+ * <p>All balancers and launchers must compute the same placement, so it is a fixed format:
+ *
+ * <ul>
+ *   <li>A group has {@code 256 x weight} virtual nodes. The position of number {@code i}, from 0,
+ *       is the XXH3-64 (seed 0) of the UTF-8 bytes of {@code name#i}, with the number in decimal:
+ *       {@code g1#0}, {@code g1#1}, ...
+ *   <li>The position of a slot is the XXH3-64 (seed 0) of its number in decimal ASCII digits:
+ *       {@code 0} ... {@code 16383}.
+ *   <li>Positions are compared as unsigned numbers. A slot belongs to the first virtual node at or
+ *       after its position; after the last one the circle wraps around.
+ *   <li>When virtual nodes of two groups share a position, the group with the lower id owns it.
+ * </ul>
+ *
+ * <p>A joining group therefore only takes slots, about equally from all others, and a leaving group
+ * only gives slots away. No slot moves between two other groups.
+ */
+public final class Ring {
+  public static final int VIRTUAL_NODES_PER_WEIGHT = 256;
+
+  private static final Hasher64 XXH3 = Hashing.xxh3_64();
+
+  /** The group of each virtual node, by position. */
+  private final NavigableMap<Long, Integer> owners = new TreeMap<>(Long::compareUnsigned);
+
+  public Ring(List<RingGroup> groups) {
+    if (groups.isEmpty()) {
+      throw new IllegalArgumentException("a ring needs at least one group");
+    }
+    requireDistinct(groups);
+    for (RingGroup group : groups) {
+      int count = VIRTUAL_NODES_PER_WEIGHT * group.weight();
+      for (int i = 0; i < count; i++) {
+        owners.merge(hash(group.name() + '#' + i), group.id(), Math::min);
+      }
+    }
+  }
+
+  /** The table in which each slot is where the ring of these groups places it. */
+  public static SlotTable table(List<RingGroup> groups, long epoch) {
+    Ring ring = new Ring(groups);
+    return SlotTable.ofOwners(
+        IntStream.range(0, Slots.COUNT).mapToObj(ring::groupOfSlot).toList(), epoch);
+  }
+
+  private static void requireDistinct(List<RingGroup> groups) {
+    Set<Integer> ids = new HashSet<>();
+    Set<String> names = new HashSet<>();
+    for (RingGroup group : groups) {
+      if (!ids.add(group.id()) || !names.add(group.name())) {
+        throw new IllegalArgumentException(
+            "two groups with the id " + group.id() + " or the name " + group.name());
+      }
+    }
+  }
+
+  public int groupOfSlot(int slot) {
+    if (slot < 0 || slot >= Slots.COUNT) {
+      throw new IllegalArgumentException("no such slot: " + slot);
+    }
+    Map.Entry<Long, Integer> next = owners.ceilingEntry(slotPosition(slot));
+    return (next != null ? next : owners.firstEntry()).getValue();
+  }
+
+  static long slotPosition(int slot) {
+    return hash(Integer.toString(slot));
+  }
+
+  private static long hash(String text) {
+    return XXH3.hashBytesToLong(text.getBytes(StandardCharsets.UTF_8));
+  }
+}

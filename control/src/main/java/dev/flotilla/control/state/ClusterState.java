@@ -1,0 +1,204 @@
+package dev.flotilla.control.state;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.level.Levels;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster as {@code meta} records it at one revision. Immutable. */
+public final class ClusterState {
+  private final MetaCopy copy;
+  private final ClusterLayout table;
+  private final SlotTable slots;
+  private final ClusterLevel level;
+  private final SortedMap<Integer, GroupLayout> groups;
+  private final SortedMap<Integer, GroupSpec> specs;
+  private final SortedMap<Integer, NodeSpec> nodes;
+  private final SortedMap<Integer, Move> moves;
+
+  /** Computed on demand: most readers never need the ring. */
+  private volatile @Nullable SlotTable wanted;
+
+  private ClusterState(MetaCopy copy) {
+    this.copy = copy;
+    table = record(StateKeys.SLOTS, ClusterLayout.parser()).orElseThrow();
+    slots = SlotTable.ofOwners(table.getSlotOwnersList(), table.getEpoch());
+    level =
+        record(StateKeys.LEVEL, ClusterLevel.parser())
+            .orElse(ClusterLevel.newBuilder().setLevel(Levels.V0_1).build());
+    groups = records(StateKeys.GROUPS, GroupLayout.parser());
+    specs = records(StateKeys.SPECS, GroupSpec.parser());
+    nodes = records(StateKeys.NODES, NodeSpec.parser());
+    moves = records(StateKeys.MOVES, Move.parser());
+  }
+
+  /**
+   * @param copy of the keys with {@link StateKeys#PREFIX}
+   * @return empty before the first layout is written
+   */
+  public static Optional<ClusterState> of(MetaCopy copy) {
+    return copy.entries().containsKey(StateKeys.SLOTS)
+        ? Optional.of(new ClusterState(copy))
+        : Optional.empty();
+  }
+
+  private <M> Optional<M> record(String key, Parser<M> parser) {
+    return Optional.ofNullable(copy.entries().get(key)).map(entry -> parse(key, entry, parser));
+  }
+
+  private <M> SortedMap<Integer, M> records(String prefix, Parser<M> parser) {
+    SortedMap<Integer, M> byId = new TreeMap<>();
+    copy.entries()
+        .subMap(prefix, prefix + Character.MAX_VALUE)
+        .forEach((key, entry) ->
+            byId.put(Integer.valueOf(key.substring(prefix.length())), parse(key, entry, parser)));
+    return Collections.unmodifiableSortedMap(byId);
+  }
+
+  private static <M> M parse(String key, MetaCopy.Entry entry, Parser<M> parser) {
+    try {
+      return parser.parseFrom(entry.value());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(key + " cannot be read", e);
+    }
+  }
+
+  public MetaCopy copy() {
+    return copy;
+  }
+
+  public long revision() {
+    return copy.revision();
+  }
+
+  /** The revision at which a key was last written; 0 = it does not exist. */
+  public long revisionOf(String key) {
+    MetaCopy.Entry entry = copy.entries().get(key);
+    return entry == null ? 0 : entry.revision();
+  }
+
+  public int level() {
+    return level.getLevel();
+  }
+
+  public boolean movesAllowed() {
+    return level.getMovesAllowed();
+  }
+
+  /** The stored table with the groups' epochs, without the groups. */
+  public ClusterLayout table() {
+    return table;
+  }
+
+  /** Which group owns each slot. */
+  public SlotTable slots() {
+    return slots;
+  }
+
+  /** The limits of all groups of the kind {@code kv}. */
+  public Settings settings() {
+    return record(StateKeys.SETTINGS, Settings.parser()).orElse(Settings.getDefaultInstance());
+  }
+
+  public Optional<Resharding> resharding() {
+    return record(StateKeys.RESHARDING, Resharding.parser());
+  }
+
+  /** The groups that exist, with their members, by id. */
+  public SortedMap<Integer, GroupLayout> groups() {
+    return groups;
+  }
+
+  /** The wanted state of each group that ever existed, by id. Empty at level 2. */
+  public SortedMap<Integer, GroupSpec> specs() {
+    return specs;
+  }
+
+  /** Each node that ever belonged to the cluster, by id. Empty at level 2. */
+  public SortedMap<Integer, NodeSpec> nodes() {
+    return nodes;
+  }
+
+  /** By the id of the source. */
+  public SortedMap<Integer, Move> moves() {
+    return moves;
+  }
+
+  /** The group of that name, unless it is removed. */
+  public Optional<GroupSpec> groupNamed(String name) {
+    return specs.values().stream()
+        .filter(spec -> spec.getState() != GroupState.GROUP_STATE_REMOVED)
+        .filter(spec -> spec.getName().equals(name))
+        .findFirst();
+  }
+
+  /** The node of that name, unless it is removed. */
+  public Optional<NodeSpec> nodeNamed(String name) {
+    return nodes.values().stream()
+        .filter(node -> node.getState() != NodeState.NODE_STATE_REMOVED)
+        .filter(node -> node.getName().equals(name))
+        .findFirst();
+  }
+
+  /** The members of a group as its leader last recorded them; empty when it does not exist. */
+  public List<Member> members(int group) {
+    GroupLayout layout = groups.get(group);
+    return layout == null ? List.of() : layout.getMembers().getMembersList();
+  }
+
+  /** The gRPC addresses of all nodes that are registered or are members of a group, by id. */
+  public SortedMap<Integer, String> addresses() {
+    SortedMap<Integer, String> addresses =
+        nodes.values().stream()
+            .filter(node -> node.getState() != NodeState.NODE_STATE_REMOVED)
+            .collect(
+                Collectors.toMap(NodeSpec::getId, NodeSpec::getAddress, (a, _) -> a, TreeMap::new));
+    for (int group : groups.keySet()) {
+      members(group)
+          .forEach(member -> addresses.putIfAbsent(member.getNode(), member.getAddress()));
+    }
+    return addresses;
+  }
+
+  /**
+   * Where the ring of the active groups places each slot. Moves bring {@link #slots} there. Without
+   * an active group, as at level 2, all slots stay where they are.
+   */
+  public SlotTable wantedSlots() {
+    SlotTable known = wanted;
+    if (known == null) {
+      List<RingGroup> ring =
+          specs.values().stream()
+              .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV)
+              .filter(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE)
+              .filter(spec -> spec.getWeight() > 0)
+              .map(spec -> new RingGroup(spec.getId(), spec.getName(), spec.getWeight()))
+              .toList();
+      known = ring.isEmpty() ? slots : Ring.table(ring, slots.epoch());
+      wanted = known;
+    }
+    return known;
+  }
+}

@@ -1,0 +1,108 @@
+package dev.flotilla.control.state;
+
+import com.google.protobuf.MessageLite;
+import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.level.Levels;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What the cluster file says, as the first records of {@code meta}.
+ *
+ * @param ring the groups of the kind {@code kv} with their weights
+ * @param nodes the file's nodes. Each adds its incarnation when it registers itself
+ */
+public record Genesis(
+    Layout layout, List<RingGroup> ring, Settings settings, List<NodeSpec> nodes) {
+  private static final ClusterLevel LEVEL = ClusterLevel.newBuilder().setLevel(Levels.V0_2).build();
+
+  /** Writes the state of a new cluster, unless there is one. */
+  public MetaTransaction found() {
+    MetaTransaction transaction = new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
+    records().forEach((key, record) -> transaction.put(key, record.toByteString()));
+    return transaction;
+  }
+
+  /** The state that {@link #found} writes, at revision 1. */
+  public ClusterState state() {
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
+    records()
+        .forEach((key, record) -> entries.put(key, new MetaCopy.Entry(record.toByteString(), 1)));
+    return ClusterState.of(new MetaCopy(1, entries)).orElseThrow();
+  }
+
+  private SortedMap<String, MessageLite> records() {
+    ClusterLayout all = layout.toProto();
+    SortedMap<String, MessageLite> records = wantedState(all.getGroupsList());
+    records.put(StateKeys.SLOTS, all.toBuilder().clearGroups().clearLevel().build());
+    all.getGroupsList().forEach(group -> records.put(StateKeys.GROUPS + group.getId(), group));
+    return records;
+  }
+
+  /**
+   * Raises a cluster of level 2, which has a table and members only, to level 3.
+   *
+   * @throws IllegalArgumentException when the weights do not give the stored table, so that slots
+   *     would move although nobody has asked for it
+   */
+  public StateChange upgrade(ClusterState old) {
+    if (!Ring.table(ring, 1).owners().equals(old.slots().owners())) {
+      throw new IllegalArgumentException(
+          "the groups and weights of the cluster file are not those that the cluster was founded"
+              + " with");
+    }
+    StateChange change = new StateChange(old);
+    wantedState(old.groups().values())
+        .forEach((key, record) -> {
+          if (key.equals(StateKeys.LEVEL) || old.revisionOf(key) == 0) {
+            change.put(key, record);
+          }
+        });
+    return change;
+  }
+
+  private SortedMap<String, MessageLite> wantedState(Collection<GroupLayout> groups) {
+    SortedMap<String, MessageLite> records = new TreeMap<>();
+    records.put(StateKeys.LEVEL, LEVEL);
+    records.put(StateKeys.SETTINGS, settings);
+    for (GroupLayout group : groups) {
+      records.put(StateKeys.SPECS + group.getId(), spec(group));
+    }
+    for (NodeSpec node : nodes) {
+      records.put(
+          StateKeys.NODES + node.getId(),
+          node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).build());
+    }
+    return records;
+  }
+
+  private GroupSpec spec(GroupLayout group) {
+    int weight =
+        ring.stream().filter(on -> on.id() == group.getId()).mapToInt(RingGroup::weight).sum();
+    return GroupSpec.newBuilder()
+        .setId(group.getId())
+        .setName(group.getName())
+        .setKind(
+            group.getKind() == GroupKind.GROUP_KIND_MVCC
+                ? GroupKind.GROUP_KIND_MVCC
+                : GroupKind.GROUP_KIND_KV)
+        .setWeight(weight)
+        .setState(GroupState.GROUP_STATE_ACTIVE)
+        .build();
+  }
+}

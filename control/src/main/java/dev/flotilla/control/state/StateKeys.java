@@ -1,0 +1,20 @@
+package dev.flotilla.control.state;
+
+/** The keys of the cluster's state in {@code meta}. They are a format. */
+public final class StateKeys {
+  /** One prefix, so that a follower's copy of all records is of one revision. */
+  public static final String PREFIX = "layout/";
+
+  public static final String SLOTS = PREFIX + "slots";
+  public static final String LEVEL = PREFIX + "level";
+  public static final String SETTINGS = PREFIX + "settings";
+  public static final String RESHARDING = PREFIX + "resharding";
+
+  // Each of these is followed by an id.
+  public static final String GROUPS = PREFIX + "groups/";
+  public static final String SPECS = PREFIX + "specs/";
+  public static final String NODES = PREFIX + "nodes/";
+  public static final String MOVES = PREFIX + "moves/";
+
+  private StateKeys() {}
+}

@@ -1,0 +1,241 @@
+package dev.flotilla.control.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.proto.admin.v1.MembershipStatus;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.PeerProgress;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Groups of the nodes 1 to 5; the first that answers leads. */
+final class DiagnosisTest {
+  private final List<GroupView> groups = new ArrayList<>();
+  private final Map<Integer, NodeStatus.Builder> nodes = new LinkedHashMap<>();
+  private boolean leads = true;
+  private long atMillis = 100_000;
+  private ClusterView before = ClusterView.EMPTY;
+
+  private void group(int id, int slots, int... members) {
+    groups.add(
+        new GroupView(
+            id,
+            "g" + id,
+            GroupKind.KV,
+            null,
+            0,
+            slots,
+            IntStream.of(members)
+                .mapToObj(node -> new GroupView.Member(node, "a:" + node))
+                .toList()));
+  }
+
+  private void answer(int... answering) {
+    nodes.clear();
+    for (int node : answering) {
+      nodes.put(node, NodeStatus.newBuilder().setNode(node).setName("n" + node));
+    }
+    for (GroupView group : groups) {
+      boolean hasLeader = !leads;
+      for (GroupView.Member member : group.members()) {
+        NodeStatus.Builder node = nodes.get(member.node());
+        if (node != null) {
+          node.addReplicas(
+              ReplicaStatus.newBuilder()
+                  .setGroup(group.id())
+                  .setGroupName(group.name())
+                  .setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_MEMBER)
+                  .setAppliedIndex(7)
+                  .setSinceLeaderContactMillis(20_000)
+                  .setRole(hasLeader ? Role.ROLE_FOLLOWER : Role.ROLE_LEADER));
+          hasLeader = true;
+        }
+      }
+    }
+  }
+
+  private Diagnosis diagnosis() {
+    Map<String, NodeAnswer> answers = new LinkedHashMap<>();
+    groups.stream()
+        .flatMap(group -> group.members().stream())
+        .forEach(member -> {
+          NodeStatus.Builder node = nodes.get(member.node());
+          answers.put(
+              member.address(),
+              node == null
+                  ? new NodeAnswer.Unreachable("down")
+                  : new NodeAnswer.Answered(node.build()));
+        });
+    before = ClusterView.of(before, atMillis, groups, answers);
+    return before.diagnosis();
+  }
+
+  private List<String> texts() {
+    return diagnosis().findings().stream().map(Finding::text).toList();
+  }
+
+  @Test
+  void aHealthyClusterHasNoFindings() {
+    group(1, 8_192, 1, 2, 3);
+    answer(1, 2, 3);
+    assertThat(diagnosis())
+        .isEqualTo(new Diagnosis(List.of(), 0, "Every group takes writes and all members answer."));
+  }
+
+  @Test
+  void aLostQuorumNamesTheNodesToStartAndTheShareOfKeys() {
+    group(1, 4_096, 1, 2, 4);
+    group(2, 12_288, 1, 3, 5);
+    leads = false;
+    answer(1, 3, 5);
+    Diagnosis lost = diagnosis();
+    assertThat(lost.conclusion()).isEqualTo("g1 and g2 take no writes: 100 % of all keys.");
+    leads = true;
+    answer(3, 5, 1);
+    lost = diagnosis();
+    Finding first = lost.findings().getFirst();
+    assertThat(first.text()).isEqualTo("g1: 1 of 3 voters answers; start n2 or n4");
+    assertThat(first.commands()).containsExactly("flotilla node n2");
+    assertThat(first.runbook()).isEqualTo(Runbook.NO_LEADER);
+    assertThat(lost.findings()).as("n2 and n4 are named already").hasSize(1);
+    assertThat(lost.lostShare()).isEqualTo(0.25);
+    assertThat(lost.conclusion()).isEqualTo("g1 takes no writes: 25 % of all keys.");
+  }
+
+  @Test
+  void asManyNodesAreToBeStartedAsAMajorityNeeds() {
+    group(1, 1, 1, 2, 3, 4, 5);
+    leads = false;
+    answer(1);
+    assertThat(texts()).containsExactly("g1: 1 of 5 voters answers; start 2 of n2, n3, n4 and n5");
+    answer(1, 2);
+    assertThat(texts()).containsExactly("g1: 2 of 5 voters answer; start n3, n4 or n5");
+    group(2, 1, 4, 5);
+    answer(1, 2, 3);
+    assertThat(texts()).contains("g2: 0 of 2 voters answer; start n4 and n5");
+  }
+
+  @Test
+  void aLostControlPlaneIsAWarning() {
+    groups.add(new GroupView(9, "meta", GroupKind.MVCC, List.of(new GroupView.Member(1, "a:1"))));
+    answer();
+    Diagnosis lost = diagnosis();
+    assertThat(lost.findings().getFirst().text()).isEqualTo("meta: 0 of 1 voters answer; start n1");
+    assertThat(lost.isServing()).isTrue();
+  }
+
+  @Test
+  void groupsThatLackTheSameNodesAreOneFinding() {
+    group(1, 1, 1, 2, 3);
+    group(2, 1, 1, 2, 3);
+    leads = false;
+    answer(3);
+    assertThat(texts()).containsExactly("g1 and g2: 1 of 3 voters answers; start n1 or n2");
+  }
+
+  @Test
+  void oneLostNodeOfThreeIsAWarningThatNamesWhatIsAtStake() {
+    group(1, 1, 1, 2, 3);
+    group(2, 1, 1, 2, 3, 4, 5);
+    answer(1, 3, 4, 5);
+    nodes
+        .get(1)
+        .getReplicasBuilder(0)
+        .addPeers(PeerProgress.newBuilder().setNode(2).setSinceContactMillis(40_000));
+    Finding finding = diagnosis().findings().getFirst();
+    assertThat(finding.severity()).isEqualTo(Severity.WARN);
+    assertThat(finding.text()).isEqualTo("n2: down, and the next loss stops g1; start n2");
+    assertThat(finding.groups()).containsExactly("g1", "g2");
+    assertThat(finding.sinceMillis()).isEqualTo(60_000);
+  }
+
+  @Test
+  void anElectionIsWaitedForAndThenAProblem() {
+    group(1, 1, 1, 2, 3);
+    answer(1, 2, 3);
+    diagnosis();
+    atMillis += 5_000;
+    leads = false;
+    answer(1, 2, 3);
+    nodes.values().forEach(node -> node.getReplicasBuilder(0).setSinceLeaderContactMillis(800));
+    assertThat(texts())
+        .containsExactly(
+            "g1: 3 of 3 voters answer and elect a leader; wait, that takes a second or two");
+    atMillis += 10_000;
+    assertThat(texts())
+        .containsExactly(
+            "g1: 3 of 3 voters answer, but elect no leader; check the network between them, and"
+                + " their disks");
+    assertThat(diagnosis().findings().getFirst().sinceMillis()).isEqualTo(104_200);
+  }
+
+  @Test
+  void aNodeThatItsLeaderHearsIsNotDown() {
+    group(1, 1, 1, 2, 3);
+    answer(1, 3);
+    nodes
+        .get(1)
+        .getReplicasBuilder(0)
+        .addPeers(PeerProgress.newBuilder().setNode(2).setSinceContactMillis(30));
+    assertThat(texts())
+        .containsExactly(
+            "n2: down here, but its leader hears it; check the network from here to a:2");
+  }
+
+  @Test
+  void fullAndSlowDisksFailedAndLaggingReplicasAreNamed() {
+    group(1, 1, 1, 2, 3);
+    answer(1, 2, 3);
+    nodes
+        .get(1)
+        .getReplicasBuilder(0)
+        .setLastIndex(50_000)
+        .addPeers(PeerProgress.newBuilder().setNode(3).setMatchIndex(10));
+    nodes.get(2).getReplicasBuilder(0).setRole(Role.ROLE_FAILED).setFailure("a bug");
+    nodes.get(3).setFsyncP99Micros(250_000).setDiskFull(true);
+    assertThat(texts())
+        .containsExactlyInAnyOrder(
+            "n2: its replica of g1 stopped: a bug; save its log, then restart it",
+            "n3: its disk is full; free space outside the node's folder",
+            "n3: one fsync in a hundred takes more than 100 ms; see what else uses the disk",
+            "n3: it is far behind the leader of g1; wait; if it does not catch up, compare its disk"
+                + " and load with the others");
+    nodes.get(1).setDiskFull(true);
+    assertThat(diagnosis().findings().getFirst().text())
+        .isEqualTo("g1: the disk of its leader n1 is full; free space outside the node's folder");
+  }
+
+  @Test
+  void whereTheDataOfAMajorityIsLostNothingIsToBeStarted() {
+    group(1, 1, 1, 2, 3);
+    leads = false;
+    answer(1, 2, 3);
+    for (int node : List.of(2, 3)) {
+      nodes
+          .get(node)
+          .getReplicasBuilder(0)
+          .setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_REPLACED);
+    }
+    assertThat(texts().getFirst())
+        .isEqualTo("g1: too few voters hold its data; if they lost it, keep every disk as it is");
+  }
+
+  @Test
+  void theRunbookHasEverySection() throws Exception {
+    String runbook = Files.readString(Path.of("..", "docs", "runbook.md"));
+    assertThat(Runbook.values())
+        .allSatisfy(section -> assertThat(runbook).contains("\n## " + section.heading() + "\n"));
+  }
+}

@@ -1,5 +1,0 @@
-/** Starts and stops a node or balancer in this JVM, with its HTTP server, metrics and logs. */
-@NullMarked
-package dev.flotilla.launcher.node;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,100 @@
+package dev.flotilla.launcher.terminal;
+
+import dev.flotilla.launcher.ExitCode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import sun.misc.Signal;
+
+/**
+ * Collects reasons to stop: Ctrl-C, SIGTERM, a closed terminal, the end of the supervisor or of all
+ * child processes. A second Ctrl-C ends the process immediately with exit code 130.
+ *
+ * <p>Signal handlers do this, because within a shutdown hook the JVM neither accepts an exit code
+ * nor reports the second Ctrl-C.
+ */
+public final class StopSignals {
+  private final CompletableFuture<String> reason = new CompletableFuture<>();
+  private final AtomicInteger interrupts = new AtomicInteger();
+  private volatile Runnable beforeHalt = () -> {};
+
+  public static StopSignals install() {
+    StopSignals signals = new StopSignals();
+    Signal.handle(new Signal("TERM"), signal -> signals.stop("SIGTERM"));
+    // The terminal sends Ctrl-C to the whole process group, but the supervisor decides when each
+    // child stops. The start script therefore ignores SIGINT for supervised children, and the JVM
+    // then refuses a handler.
+    if (System.getenv("FLOTILLA_SUPERVISED") == null) {
+      Signal.handle(new Signal("INT"), signal -> signals.interrupt());
+      Signal.handle(new Signal("HUP"), signal -> signals.stop("the terminal was closed"));
+    }
+    return signals;
+  }
+
+  /** Sets an action to run before a second Ctrl-C halts the process. It must not block. */
+  public void beforeHalt(Runnable action) {
+    beforeHalt = action;
+  }
+
+  private void interrupt() {
+    if (interrupts.incrementAndGet() > 1) {
+      beforeHalt.run();
+      Runtime.getRuntime().halt(ExitCode.INTERRUPTED);
+    }
+    stop("Ctrl-C");
+  }
+
+  /** Requests a stop. Later reasons are ignored. */
+  public void stop(String why) {
+    reason.complete(why);
+  }
+
+  /**
+   * Also stops at the end of standard input. The supervisor holds the other end of the pipe, which
+   * the kernel closes even if the supervisor is killed.
+   */
+  public void watchSupervisor(InputStream in) {
+    Thread.ofPlatform()
+        .daemon()
+        .name("supervisor-watch")
+        .start(() -> {
+          try {
+            // The supervisor writes nothing; only the end of the input matters.
+            in.transferTo(OutputStream.nullOutputStream());
+          } catch (IOException e) {
+            // A broken pipe also means that the supervisor ended.
+          }
+          stop("the supervisor ended");
+        });
+  }
+
+  public boolean isRequested() {
+    return reason.isDone();
+  }
+
+  /** Waits for the first request to stop and returns its reason. */
+  public String await() throws InterruptedException {
+    try {
+      return reason.get();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e); // it never fails
+    }
+  }
+
+  /**
+   * Waits for a stop request or for the given future, whichever comes first.
+   *
+   * @return whether a stop was requested
+   */
+  public boolean awaitOr(CompletableFuture<?> other) throws InterruptedException {
+    try {
+      CompletableFuture.anyOf(reason, other).get();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e.getCause());
+    }
+    return isRequested();
+  }
+}

@@ -1,0 +1,101 @@
+package dev.flotilla.server.config;
+
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.AccessSource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Users and roles from a file that is reloaded when it changes. While the file is invalid, the last
+ * valid rules apply.
+ */
+public final class AccessFile implements AccessSource, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  private final Path file;
+  private String text;
+
+  /** The last error, kept so that it is logged only once. */
+  private String problem = "";
+
+  private volatile AccessRules rules;
+  private final Thread reloader =
+      Thread.ofVirtual().name("access-file").unstarted(this::reloadLoop);
+
+  private AccessFile(Path file) {
+    this.file = file;
+    this.text = read(file);
+    this.rules = parse(file, text);
+  }
+
+  /**
+   * Reads the file and starts polling it for changes.
+   *
+   * @throws ConfigException naming the line, the key and the expected value
+   */
+  public static AccessFile open(Path file) {
+    AccessFile opened = new AccessFile(file);
+    opened.reloader.start();
+    return opened;
+  }
+
+  private static String read(Path file) {
+    try {
+      return SmallFile.read(file);
+    } catch (IOException e) {
+      throw new ConfigException(file.toString(), "cannot be read: " + e.getMessage(), e);
+    }
+  }
+
+  static AccessRules parse(Path file, String text) {
+    return new AccessRules(
+        new ConfigBinder(new YamlTree(file.toString(), text), Path.of(""), Overrides.none())
+            .bind(AccessDocument.class, AccessDocument::toTable));
+  }
+
+  @Override
+  public AccessRules current() {
+    return rules;
+  }
+
+  private void reloadLoop() {
+    try {
+      while (true) {
+        Thread.sleep(INTERVAL); // polls for changes
+        refresh();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // closed
+    }
+  }
+
+  /** Reloads the file if it has changed. */
+  synchronized void refresh() {
+    String next;
+    try {
+      next = read(file);
+      if (next.equals(text)) {
+        return;
+      }
+      text = next;
+      rules = parse(file, next);
+      problem = "";
+      LOG.info("event=access-file-read file={}", file);
+    } catch (ConfigException e) {
+      String found = String.valueOf(e.getMessage());
+      if (!found.equals(problem)) {
+        problem = found;
+        LOG.warn("event=access-file-invalid the earlier rules still hold: {}", found);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    reloader.interrupt();
+  }
+}

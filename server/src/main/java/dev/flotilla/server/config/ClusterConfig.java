@@ -1,0 +1,383 @@
+package dev.flotilla.server.config;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
+import dev.flotilla.balancer.access.JwtOptions;
+import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.server.ServerException;
+import dev.flotilla.server.ServerException.Reason;
+import dev.flotilla.tls.CertificateFiles;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A validated cluster configuration: names and ids are unique, groups name existing nodes, and no
+ * two sockets share an address.
+ *
+ * @param clusterId must be equal on all nodes, balancers and disks of the cluster
+ * @param directory contains the nodes' folders and the logs; absolute
+ * @param bootstrap whether the groups are new, so that initial members without data start them.
+ *     Otherwise such nodes wait for members that have the data
+ * @param groups ascending by id
+ * @param nodes ascending by id
+ */
+public record ClusterConfig(
+    String clusterId,
+    Path directory,
+    boolean bootstrap,
+    List<Group> groups,
+    List<Node> nodes,
+    Balancer balancer,
+    Security security,
+    Tuning tuning) {
+
+  /**
+   * @param admin who may transfer leaderships and change members at the nodes' own ports without a
+   *     certificate
+   * @param insecure whether non-loopback addresses are allowed without TLS
+   * @param tls null = plain text
+   */
+  public record Security(Admin admin, boolean insecure, @Nullable Tls tls) {
+    public static final Security LOCAL = new Security(Admin.LOOPBACK, false, null);
+  }
+
+  /**
+   * Where a process finds its certificates. A file that is null has its default name in the
+   * directory.
+   *
+   * @param ca the certificate authorities to trust; default {@code ca.crt}
+   * @param certificate this process's certificate; default {@code NAME.crt}
+   * @param key its private key; default {@code NAME.key}
+   * @param crl list of revoked certificates; default {@code ca.crl}
+   */
+  public record Tls(
+      @Setting(Tls.DIRECTORY) Path directory,
+      @Nullable Path ca,
+      @Nullable Path certificate,
+      @Nullable Path key,
+      @Nullable Path crl) {
+    public static final String DIRECTORY = "tls";
+
+    public static Tls in(Path directory) {
+      return new Tls(directory, null, null, null, null);
+    }
+
+    public Path authorities() {
+      return orDefault(ca, "ca.crt");
+    }
+
+    /**
+     * @param name of the process, as in {@code n1} or {@code balancer}
+     */
+    public CertificateFiles files(String name) {
+      return new CertificateFiles(
+          authorities(),
+          orDefault(certificate, name + ".crt"),
+          orDefault(key, name + ".key"),
+          orDefault(crl, "ca.crl"));
+    }
+
+    private Path orDefault(@Nullable Path file, String name) {
+      return file == null ? directory.resolve(name) : file;
+    }
+  }
+
+  /** Where a node accepts administrative commands from. */
+  public enum Admin {
+    /** Only the node's own machine. */
+    @JsonProperty("loopback")
+    LOOPBACK,
+    /** Any address; for trusted networks only. */
+    @JsonProperty("any")
+    ANY
+  }
+
+  /** The address to bind, and the address to connect to. Written as one string when equal. */
+  public record Endpoint(HostPort listen, HostPort advertise) {
+    public static Endpoint of(HostPort address) {
+      return new Endpoint(address, address);
+    }
+
+    @JsonValue
+    Object written() {
+      return listen.equals(advertise) ? listen : Map.of("listen", listen, "advertise", advertise);
+    }
+  }
+
+  /**
+   * An etcd API port with a separate keyspace.
+   *
+   * @param group name of a group of the kind {@code MVCC}
+   */
+  public record Namespace(String group, Endpoint etcd) {}
+
+  /**
+   * The trusted issuer of JSON Web Tokens; see {@link JwtOptions}.
+   *
+   * @param keys file or HTTPS URL of the issuer's JWK set
+   */
+  public record JwtSection(
+      String issuer, String audience, URI keys, @Setting("roles") String rolesClaim) {}
+
+  /**
+   * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
+   * @param namespaces additional etcd API ports, for other groups
+   * @param hostNames the balancer's public host names; private names are always accepted
+   * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
+   * @param access file with users and roles; null = they are in the cluster
+   * @param jwt how to verify JSON Web Tokens; null = they are rejected
+   * @param audit what to log besides denials and administrative actions; null = nothing
+   * @param auditRequired whether an action is refused when it cannot be logged
+   */
+  public record Balancer(
+      @Setting("127.0.0.1:8080") Endpoint http,
+      @Nullable Endpoint etcd,
+      @Setting List<Namespace> namespaces,
+      @Setting List<String> hostNames,
+      @Setting List<String> proxies,
+      @Nullable Path access,
+      @Nullable JwtSection jwt,
+      AuditTrail.@Nullable Operations audit,
+      @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean auditRequired) {
+    public Balancer {
+      hostNames = hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+    }
+
+    public static Balancer of(Endpoint http) {
+      return new Balancer(http, null, List.of(), List.of(), List.of(), null, null, null, false);
+    }
+
+    public Balancer withEtcd(@Nullable Endpoint address) {
+      return at(http, address);
+    }
+
+    /** These settings with other addresses. */
+    Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd) {
+      return new Balancer(
+          newHttp, newEtcd, namespaces, hostNames, proxies, access, jwt, audit, auditRequired);
+    }
+
+    public @Nullable JwtOptions jwtOptions() {
+      return jwt == null
+          ? null
+          : new JwtOptions(jwt.issuer, jwt.audience, jwt.keys, jwt.rolesClaim);
+    }
+
+    public AuditTrail.Options auditOptions() {
+      return new AuditTrail.Options(
+          audit == null ? AuditTrail.Operations.NONE : audit, auditRequired);
+    }
+
+    public HostPort listen() {
+      return http.listen();
+    }
+
+    public HostPort advertise() {
+      return http.advertise();
+    }
+  }
+
+  /**
+   * @param weight share of the hash ring, relative to the other groups; 0 for groups without slots
+   * @param nodes ids of the group's initial voters
+   */
+  public record Group(int id, String name, GroupKind kind, int weight, List<Integer> nodes) {
+    /** Whether this is the control plane's own group. */
+    public boolean isMeta() {
+      return GroupView.isMeta(name, kind);
+    }
+
+    public static String names(List<Group> groups, String separator) {
+      return groups.stream().map(Group::name).collect(Collectors.joining(separator));
+    }
+  }
+
+  /**
+   * @param directory the node's own folder; absolute
+   * @param joins ids of groups that the node hosts a replica of without being an initial member.
+   *     Only the group's log decides whether it is a member
+   */
+  public record Node(
+      int id, String name, Endpoint grpc, Endpoint http, Path directory, List<Integer> joins) {
+
+    /** A node that joins no groups later. */
+    public Node(int id, String name, Endpoint grpc, Endpoint http, Path directory) {
+      this(id, name, grpc, http, directory, List.of());
+    }
+
+    public Node {
+      joins = joins.stream().sorted().distinct().toList();
+    }
+
+    /** The advertised gRPC address, as {@code host:port}. */
+    public String grpcAddress() {
+      return grpc.advertise().toString();
+    }
+
+    public Node joining(List<Integer> groups) {
+      return new Node(id, name, grpc, http, directory, groups);
+    }
+  }
+
+  public ClusterConfig {
+    groups = groups.stream().sorted(Comparator.comparingInt(Group::id)).toList();
+    nodes = nodes.stream().sorted(Comparator.comparingInt(Node::id)).toList();
+  }
+
+  public Node node(int id) {
+    return known(id).orElseThrow(() -> new IllegalArgumentException("no node " + id));
+  }
+
+  /** The node with this id; empty when the file has none. */
+  public Optional<Node> known(int id) {
+    return nodes.stream().filter(node -> node.id() == id).findFirst();
+  }
+
+  /** The node's name in the file, or {@code n} and its id. */
+  public String nodeName(int id) {
+    return known(id).map(Node::name).orElse("n" + id);
+  }
+
+  /** The group's name in the file, or {@code g} and its id. */
+  public String groupName(int id) {
+    return groups.stream()
+        .filter(group -> group.id() == id)
+        .findFirst()
+        .map(Group::name)
+        .orElse("g" + id);
+  }
+
+  /**
+   * The groups that the node hosts a replica of, ascending by id: as an initial member, or because
+   * it joins them.
+   */
+  public List<Group> groupsOf(Node node) {
+    return groups.stream()
+        .filter(group -> group.nodes().contains(node.id()) || node.joins().contains(group.id()))
+        .toList();
+  }
+
+  /** The groups of this kind, ascending by id. */
+  public List<Group> groups(GroupKind kind) {
+    return groups.stream().filter(group -> group.kind() == kind).toList();
+  }
+
+  /**
+   * The group that etcd's clients use: the first of the kind {@code MVCC}, but not {@code meta}.
+   */
+  public Optional<Group> etcdGroup() {
+    return groups(GroupKind.MVCC).stream().filter(group -> !group.isMeta()).findFirst();
+  }
+
+  /** All ports for etcd's clients, by their keys in the cluster file. */
+  public Map<String, Namespace> etcdPorts() {
+    Map<String, Namespace> ports = new LinkedHashMap<>();
+    if (balancer.etcd != null) {
+      ports.put("balancer.etcd", new Namespace(etcdGroup().orElseThrow().name(), balancer.etcd));
+    }
+    balancer.namespaces.forEach(
+        each -> ports.put("balancer.namespaces." + each.group + ".etcd", each));
+    return ports;
+  }
+
+  /** The nodes that host a replica of the group, ascending by id. */
+  public List<Node> hostsOf(Group group) {
+    return nodes.stream().filter(node -> groupsOf(node).contains(group)).toList();
+  }
+
+  /**
+   * @throws ServerException when there is no such group
+   */
+  public Group groupNamed(String name) {
+    List<String> names = groups.stream().map(Group::name).toList();
+    return group(name)
+        .orElseThrow(() ->
+            new ServerException(
+                Reason.NOT_FOUND,
+                "There is no group " + name + DidYouMean.hint(name, names) + ".",
+                "The cluster has " + String.join(", ", names) + "."));
+  }
+
+  public Optional<Group> group(String name) {
+    return groups.stream().filter(group -> group.name().equals(name)).findFirst();
+  }
+
+  public Optional<Node> node(String name) {
+    return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
+  }
+
+  /** The same configuration with this node added, or replaced when its id exists. */
+  public ClusterConfig with(Node added) {
+    List<Node> all = new ArrayList<>(nodes);
+    all.removeIf(node -> node.id() == added.id());
+    all.add(added);
+    return new ClusterConfig(
+        clusterId, directory, bootstrap, groups, all, balancer, security, tuning);
+  }
+
+  public ClusterConfig withBootstrap(boolean isNew) {
+    return new ClusterConfig(
+        clusterId, directory, isNew, groups, nodes, balancer, security, tuning);
+  }
+
+  public ClusterConfig with(Balancer changed) {
+    return new ClusterConfig(
+        clusterId, directory, bootstrap, groups, nodes, changed, security, tuning);
+  }
+
+  public ClusterConfig with(Security changed) {
+    return new ClusterConfig(
+        clusterId, directory, bootstrap, groups, nodes, balancer, changed, tuning);
+  }
+
+  /** Advertised gRPC addresses by node id. */
+  public Map<Integer, String> grpcAddresses() {
+    Map<Integer, String> addresses = new TreeMap<>();
+    nodes.forEach(node -> addresses.put(node.id(), node.grpcAddress()));
+    return addresses;
+  }
+
+  /** Whether non-loopback addresses may be served without TLS. */
+  public boolean isInsecure() {
+    return security.insecure && security.tls == null;
+  }
+
+  /** The URL prefix for all HTTP ports of the cluster. */
+  public String scheme() {
+    return security.tls == null ? "http://" : "https://";
+  }
+
+  /** All names, in lower case, by which callers may address the cluster's HTTP ports. */
+  public Set<String> hostNames() {
+    Set<String> names = new HashSet<>(balancer.hostNames());
+    names.add(balancer.advertise().host().toLowerCase(Locale.ROOT));
+    etcdPorts()
+        .values()
+        .forEach(port -> names.add(port.etcd.advertise().host().toLowerCase(Locale.ROOT)));
+    nodes.forEach(node -> names.add(node.http().advertise().host().toLowerCase(Locale.ROOT)));
+    return names;
+  }
+
+  public boolean adminFromAnywhere() {
+    return security.admin == Admin.ANY;
+  }
+
+  public Path logDirectory() {
+    return directory.resolve("logs");
+  }
+}

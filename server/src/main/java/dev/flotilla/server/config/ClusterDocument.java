@@ -1,0 +1,317 @@
+package dev.flotilla.server.config;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.server.config.ClusterConfig.Endpoint;
+import dev.flotilla.server.config.ClusterConfig.Group;
+import dev.flotilla.server.config.ClusterConfig.Namespace;
+import dev.flotilla.server.config.ClusterConfig.Node;
+import dev.flotilla.server.config.Tuning.Limits;
+import dev.flotilla.server.config.Tuning.Reads;
+import dev.flotilla.server.config.Tuning.Timings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schema of the cluster file; {@code docs/configuration.md} describes the keys. Optional keys
+ * are {@link Nullable} or have a {@link Setting} with a default.
+ */
+public record ClusterDocument(
+    String cluster,
+    @Nullable Path dataDir,
+    @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean bootstrap,
+    List<GroupEntry> groups,
+    List<NodeEntry> nodes,
+    ClusterConfig.Balancer balancer,
+    @Setting("loopback") ClusterConfig.Admin admin,
+    @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean insecure,
+    ClusterConfig.@Nullable Tls tls,
+    Timings timings,
+    Limits limits,
+    Reads reads) {
+  public static final int MAX_ID = 65_535;
+
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+  private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,5}$");
+
+  /**
+   * @param kind null = kv
+   * @param weight null = 1; allowed only for kv groups
+   */
+  public record GroupEntry(
+      String name,
+      @Nullable Integer id,
+      @Nullable GroupKind kind,
+      @Setting(min = "1", max = "100") @Nullable Integer weight,
+      List<String> nodes) {
+
+    static GroupEntry of(Group group, ClusterConfig config) {
+      boolean ownsSlots = group.kind() == GroupKind.KV;
+      return new GroupEntry(
+          group.name(),
+          group.id(),
+          ownsSlots ? null : group.kind(),
+          ownsSlots ? group.weight() : null,
+          group.nodes().stream().map(config::nodeName).toList());
+    }
+  }
+
+  public record NodeEntry(
+      String name,
+      @Nullable Integer id,
+      Endpoint grpc,
+      @Nullable Endpoint http,
+      @Nullable String directory,
+      @Setting List<String> join) {}
+
+  static ClusterDocument of(ClusterConfig config) {
+    return new ClusterDocument(
+        config.clusterId(),
+        null,
+        config.bootstrap(),
+        config.groups().stream().map(group -> GroupEntry.of(group, config)).toList(),
+        config.nodes().stream()
+            .map(node ->
+                new NodeEntry(
+                    node.name(),
+                    node.id(),
+                    node.grpc(),
+                    node.http(),
+                    ClusterYaml.relative(node.directory(), config.directory()),
+                    node.joins().stream().map(config::groupName).toList()))
+            .toList(),
+        config.balancer(),
+        config.security().admin(),
+        config.security().insecure(),
+        config.security().tls(),
+        config.tuning().timings(),
+        config.tuning().limits(),
+        config.tuning().reads());
+  }
+
+  /**
+   * Validates what spans several records: names and ids are unique, groups name existing nodes, and
+   * no two sockets share an address.
+   *
+   * @param base the data directory, unless the file names one
+   */
+  ClusterConfig toConfig(Path base) {
+    checkName(cluster, "cluster");
+    Path directory = dataDir == null ? base : dataDir;
+    Map<String, Integer> nodeIds = new LinkedHashMap<>();
+    for (NodeEntry node : nodes) {
+      addId(nodeIds, node.name, node.id, "nodes");
+    }
+    Map<String, Integer> groupIds = new LinkedHashMap<>();
+    List<Group> allGroups = new ArrayList<>();
+    for (GroupEntry group : groups) {
+      String path = "groups." + group.name;
+      int id = addId(groupIds, group.name, group.id, "groups");
+      List<Integer> members = ids(group.nodes, nodeIds, "node", path + ".nodes");
+      if (members.isEmpty()) {
+        throw new InvalidSetting(path + ".nodes", "expected at least one node");
+      }
+      GroupKind kind = group.kind == null ? GroupKind.KV : group.kind;
+      if (kind != GroupKind.KV && group.weight != null) {
+        throw new InvalidSetting(
+            path + ".weight", "only groups of the kind kv share the hash ring; remove it");
+      }
+      int weight = kind != GroupKind.KV ? 0 : group.weight == null ? 1 : group.weight;
+      allGroups.add(new Group(id, group.name, kind, weight, members));
+    }
+    if (allGroups.stream().noneMatch(group -> group.kind() == GroupKind.KV)) {
+      throw new InvalidSetting("groups", "expected at least one group of the kind kv");
+    }
+    if (allGroups.stream().noneMatch(Group::isMeta)) {
+      allGroups.add(meta(allGroups, groupIds));
+      groupIds.put(GroupView.META, LocalLayout.META_ID); // later nodes may join it
+    }
+    List<Node> allNodes = new ArrayList<>();
+    for (NodeEntry node : nodes) {
+      String path = "nodes." + node.name;
+      int id = nodeIds.getOrDefault(node.name, 0);
+      List<Integer> joins = ids(node.join, groupIds, "group", path + ".join");
+      for (Group group : allGroups) {
+        if (joins.contains(group.id()) && group.nodes().contains(id)) {
+          throw new InvalidSetting(
+              path + ".join",
+              group.name() + " began with " + node.name + "; join is for nodes that come later");
+        }
+      }
+      allNodes.add(
+          new Node(
+              id,
+              node.name,
+              node.grpc,
+              http(node),
+              directory.resolve(node.directory == null ? node.name : node.directory).normalize(),
+              joins));
+    }
+    ClusterConfig config =
+        new ClusterConfig(
+            cluster,
+            directory,
+            bootstrap,
+            allGroups,
+            allNodes,
+            balancer,
+            new ClusterConfig.Security(admin, insecure, tls),
+            new Tuning(timings, limits, reads));
+    checkEtcdPorts(config);
+    checkAddresses(config);
+    return config;
+  }
+
+  private static void checkEtcdPorts(ClusterConfig config) {
+    if (config.balancer().etcd() != null && config.etcdGroup().isEmpty()) {
+      throw new InvalidSetting("balancer.etcd", "there is no group of the kind mvcc to serve");
+    }
+    Set<String> named = new HashSet<>();
+    for (Namespace namespace : config.balancer().namespaces()) {
+      String name = namespace.group();
+      String path = "balancer.namespaces." + name + ".group";
+      if (config
+          .group(name)
+          .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
+          .isEmpty()) {
+        throw new InvalidSetting(
+            path, "expected a group of the kind mvcc other than meta, found " + name);
+      }
+      if (!named.add(name)) {
+        throw new InvalidSetting(path, name + " is named twice");
+      }
+    }
+  }
+
+  /**
+   * The default {@code meta} group, on the nodes of the group with the lowest id. The choice
+   * depends on ids, so that reordering the file does not move {@code meta} away from its data.
+   */
+  private static Group meta(List<Group> groups, Map<String, Integer> groupIds) {
+    for (Map.Entry<String, Integer> group : groupIds.entrySet()) {
+      if (group.getKey().equals(GroupView.META)) {
+        throw new InvalidSetting(
+            "groups.meta.kind", "the group meta is the control plane's and has the kind mvcc");
+      }
+      if (group.getValue() == LocalLayout.META_ID) {
+        throw new InvalidSetting(
+            "groups." + group.getKey() + ".id",
+            LocalLayout.META_ID + " is the id of the group meta, unless the file gives it another");
+      }
+    }
+    Group first = Collections.min(groups, Comparator.comparingInt(Group::id));
+    return new Group(LocalLayout.META_ID, GroupView.META, GroupKind.MVCC, 0, first.nodes());
+  }
+
+  /** The number at the end of a name; 0 = none. */
+  public static int idOf(String name) {
+    Matcher number = TRAILING_NUMBER.matcher(name);
+    return number.find() ? Integer.parseInt(number.group()) : 0;
+  }
+
+  public static boolean isName(String text) {
+    return NAME.matcher(text).matches();
+  }
+
+  private static void checkName(String name, String path) {
+    if (!isName(name)) {
+      throw new InvalidSetting(
+          path, "expected a name of letters, digits, dots and dashes, found \"" + name + "\"");
+    }
+  }
+
+  /**
+   * Registers the given id, or else the number at the end of the name. The position in the list
+   * cannot serve as id: logs and votes contain ids, which must survive a reordered file.
+   */
+  private static int addId(
+      Map<String, Integer> ids, String name, @Nullable Integer given, String list) {
+    String path = list + "." + name;
+    checkName(name, path + ".name");
+    int id = given != null ? given : idOf(name);
+    if (id < 1 || id > MAX_ID) {
+      throw new InvalidSetting(
+          path + ".id",
+          given != null
+              ? "expected a whole number from 1 to " + MAX_ID + ", found " + given
+              : "missing, and the name ends with no number from 1 to " + MAX_ID);
+    }
+    if (ids.containsKey(name)) {
+      throw new InvalidSetting(path + ".name", name + " is used twice");
+    }
+    for (Map.Entry<String, Integer> other : ids.entrySet()) {
+      if (other.getValue() == id) {
+        throw new InvalidSetting(path + ".id", id + " is also the id of " + other.getKey());
+      }
+    }
+    ids.put(name, id);
+    return id;
+  }
+
+  private static List<Integer> ids(
+      List<String> names, Map<String, Integer> known, String what, String path) {
+    List<Integer> ids = new ArrayList<>();
+    for (String name : names) {
+      Integer id = known.get(name);
+      if (id == null) {
+        throw new InvalidSetting(
+            path, "there is no " + what + " " + name + DidYouMean.hint(name, known.keySet()));
+      }
+      if (ids.contains(id)) {
+        throw new InvalidSetting(path, name + " is named twice");
+      }
+      ids.add(id);
+    }
+    return List.copyOf(ids);
+  }
+
+  private static Endpoint http(NodeEntry node) {
+    if (node.http != null) {
+      return node.http;
+    }
+    HostPort grpc = node.grpc.listen();
+    int port = grpc.port() + LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
+    if (port > 65_535) {
+      throw new InvalidSetting(
+          "nodes." + node.name + ".grpc",
+          "port " + grpc.port() + " leaves no room for the HTTP port; name http as well");
+    }
+    return Endpoint.of(new HostPort(grpc.host(), port));
+  }
+
+  /** Others must be able to dial every advertised address, and reach only one socket there. */
+  private static void checkAddresses(ClusterConfig config) {
+    Map<String, Endpoint> sockets = new LinkedHashMap<>();
+    for (Node node : config.nodes()) {
+      sockets.put("nodes." + node.name() + ".grpc", node.grpc());
+      sockets.put("nodes." + node.name() + ".http", node.http());
+    }
+    sockets.put("balancer.http", config.balancer().http());
+    config.etcdPorts().forEach((path, port) -> sockets.put(path, port.etcd()));
+    Map<HostPort, String> owners = new HashMap<>();
+    sockets.forEach((path, socket) -> {
+      HostPort address = socket.advertise();
+      if (address.isWildcard()) {
+        throw new InvalidSetting(
+            path,
+            "others cannot dial " + address + "; name under advertise the address they should use");
+      }
+      String other = owners.putIfAbsent(address, path);
+      if (other != null) {
+        throw new InvalidSetting(path, address + " is also the address of " + other);
+      }
+    });
+  }
+}

@@ -1,0 +1,188 @@
+package dev.flotilla.server.config;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.server.config.external.PeersDocument;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
+import tools.jackson.dataformat.yaml.YAMLWriteFeature;
+
+/** Reads and writes the cluster file. {@code docs/configuration.md} describes every key. */
+public final class ClusterYaml {
+  private static final String HEADER =
+      """
+      # A Flotilla cluster. flotilla up wrote this file and reads it again at the next start;
+      # timings, limits, reads and the balancer's keys, except its addresses, may be changed while the cluster is down.
+      """;
+  private static final String BOOTSTRAP =
+      "# bootstrap: the groups are new, and nodes without data initialise them. Removed once they"
+          + " have.\n";
+
+  /** The attribute of a reader or writer that holds the folder that relative paths refer to. */
+  static final String BASE = "base";
+
+  static final YAMLMapper MAPPER =
+      YAMLMapper.builder()
+          .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
+          .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
+          .changeDefaultPropertyInclusion(
+              included -> included.withValueInclusion(JsonInclude.Include.NON_EMPTY))
+          .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER, YAMLWriteFeature.SPLIT_LINES)
+          .enable(YAMLWriteFeature.MINIMIZE_QUOTES)
+          .addModule(values())
+          .build();
+
+  private ClusterYaml() {}
+
+  /**
+   * @throws ConfigException naming the line, the key and the expected value
+   */
+  public static ClusterConfig read(Path file, Overrides overrides) {
+    Path absolute = file.toAbsolutePath().normalize();
+    Path parent = absolute.getParent();
+    try {
+      String text = SmallFile.read(file);
+      return parse(file.toString(), text, parent == null ? absolute : parent, overrides);
+    } catch (NoSuchFileException e) {
+      throw new ConfigException(file.toString(), "there is no such file", e);
+    } catch (IOException e) {
+      throw new ConfigException(file.toString(), "cannot be read: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * @param base the folder that relative paths refer to
+   */
+  public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
+    YamlTree file = new YamlTree(name, text);
+    expandTlsSection(file.root());
+    ConfigBinder binder = new ConfigBinder(file, base, overrides);
+    return file.root().has("peers")
+        ? binder.bind(PeersDocument.class, peers -> peers.toCluster().toConfig(base))
+        : binder.bind(ClusterDocument.class, cluster -> cluster.toConfig(base));
+  }
+
+  /**
+   * Expands the short forms {@code tls: FOLDER} and {@code tls: {}}. An empty section enables TLS,
+   * unlike a missing one.
+   */
+  private static void expandTlsSection(ObjectNode root) {
+    JsonNode tls = root.get("tls");
+    if (tls == null) {
+      return;
+    }
+    ObjectNode section = tls instanceof ObjectNode given ? given : MAPPER.createObjectNode();
+    String directory =
+        (tls instanceof ObjectNode ? tls.path("directory") : tls).asString("").strip();
+    if (tls instanceof ObjectNode || tls.isString() || tls.isNull()) {
+      section.put("directory", directory.isEmpty() ? ClusterConfig.Tls.DIRECTORY : directory);
+      root.set("tls", section);
+    }
+  }
+
+  /** The record with the default of every key. */
+  static <T> T defaults(Class<T> type) {
+    return new ConfigBinder(new YamlTree("", "{}"), Path.of(""), Overrides.none())
+        .bind(type, Function.identity());
+  }
+
+  /** The file's text. Parsing it returns the same configuration. */
+  public static String write(ClusterConfig config) {
+    return HEADER
+        + (config.bootstrap() ? BOOTSTRAP : "")
+        + MAPPER
+            .writer()
+            .withAttribute(BASE, config.directory())
+            .writeValueAsString(ClusterDocument.of(config));
+  }
+
+  /**
+   * The values that the file holds as text. A duration has a unit, and a {@code long} is a size.
+   */
+  private static SimpleModule values() {
+    SimpleModule module = new SimpleModule();
+    add(
+        module,
+        Duration.class,
+        (text, _) -> Units.parseDuration(text).filter(Duration::isPositive),
+        (duration, _) -> Units.formatDuration(duration));
+    add(module, long.class, (text, _) -> Units.parseBytes(text), (n, _) -> Units.formatBytes(n));
+    add(module, HostPort.class, (text, _) -> HostPort.parse(text), (at, _) -> at.toString());
+    add(
+        module,
+        GroupKind.class,
+        (text, _) -> Stream.of(GroupKind.values()).filter(k -> k.text().equals(text)).findFirst(),
+        (kind, _) -> kind.text());
+    add(
+        module,
+        Path.class,
+        (text, base) -> Optional.of(base.resolve(text).normalize()),
+        ClusterYaml::relative);
+    add(
+        module,
+        URI.class,
+        ClusterYaml::fileOrHttps,
+        (uri, base) ->
+            "file".equals(uri.getScheme()) ? relative(Path.of(uri), base) : uri.toString());
+    return module;
+  }
+
+  /** Paths inside the base are written relative to it, so that the folder can move. */
+  static String relative(Path path, Path base) {
+    String text = (path.startsWith(base) ? base.relativize(path) : path).toString();
+    return text.isEmpty() ? "." : text;
+  }
+
+  /** Rejects plain HTTP, because an attacker on the network could substitute the content. */
+  private static Optional<URI> fileOrHttps(String text, Path base) {
+    return text.contains("://")
+        ? Optional.of(text).filter(url -> url.startsWith("https://")).map(URI::create)
+        : Optional.of(base.resolve(text).normalize().toUri());
+  }
+
+  /** Both functions get the {@link #BASE} as their second argument. */
+  private static <T> void add(
+      SimpleModule module,
+      Class<T> type,
+      BiFunction<String, Path, Optional<T>> parse,
+      BiFunction<T, Path, String> format) {
+    module.addSerializer(
+        type,
+        new ValueSerializer<T>() {
+          @Override
+          public void serialize(T value, JsonGenerator out, SerializationContext context) {
+            out.writeString(format.apply(value, (Path) context.getAttribute(BASE)));
+          }
+        });
+    module.addDeserializer(
+        type,
+        new ValueDeserializer<T>() {
+          @Override
+          public T deserialize(JsonParser parser, DeserializationContext context) {
+            return Optional.ofNullable(parser.getValueAsString())
+                .flatMap(text -> parse.apply(text, (Path) context.getAttribute(BASE)))
+                .orElseThrow(() -> MismatchedInputException.from(parser, type, "invalid value"));
+          }
+        });
+  }
+}

@@ -1,0 +1,266 @@
+package dev.flotilla.server.config;
+
+import dev.flotilla.server.config.ClusterConfig.Endpoint;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
+
+/**
+ * Fills a record from the file, the environment and flags. The record is the schema: its components
+ * are the keys, nested records are sections. Items of a list are addressed by the value of their
+ * first key.
+ */
+final class ConfigBinder {
+  private static final Map<Class<?>, String> FORMS =
+      Map.ofEntries(
+          Map.entry(Duration.class, Units.DURATION_FORM),
+          Map.entry(long.class, Units.BYTES_FORM),
+          Map.entry(int.class, "a whole number"),
+          Map.entry(Integer.class, "a whole number"),
+          Map.entry(boolean.class, "true or false"),
+          Map.entry(HostPort.class, "an address such as 127.0.0.1:7001"),
+          Map.entry(Endpoint.class, "an address such as 127.0.0.1:7001"),
+          Map.entry(String.class, "a text"),
+          Map.entry(Path.class, "a path"),
+          Map.entry(URI.class, "a file or an https:// URL"),
+          Map.entry(List.class, "a list"));
+
+  private static final ObjectNode EMPTY = JsonNodeFactory.instance.objectNode();
+
+  /** The long form of an address. */
+  record EndpointKeys(HostPort listen, @Nullable HostPort advertise) {}
+
+  private final YamlTree file;
+  private final ObjectReader reader;
+  private final Overrides overrides;
+
+  /**
+   * The source of each key's value, by paths such as {@code nodes.n1.grpc}: a line of the file, a
+   * flag or an environment variable. A missing key has the origin of its section.
+   */
+  private final Map<String, String> origins = new TreeMap<>();
+
+  /**
+   * @param base the folder that relative paths refer to
+   */
+  ConfigBinder(YamlTree file, Path base, Overrides overrides) {
+    this.file = file;
+    this.reader = ClusterYaml.MAPPER.reader().withAttribute(ClusterYaml.BASE, base);
+    this.overrides = overrides;
+  }
+
+  /**
+   * @param convert turns the record into the result; may throw {@link InvalidSetting}
+   */
+  <T, R> R bind(Class<T> type, Function<T, R> convert) {
+    T document = section(type, file.root(), "", file.originOf(file.root(), ""));
+    overrides.rejectUnknownFlags(origins.keySet());
+    try {
+      return convert.apply(document);
+    } catch (InvalidSetting e) {
+      throw error(e.key, e.problem);
+    }
+  }
+
+  private <T> T section(Class<T> type, JsonNode node, String prefix, String where) {
+    Set<String> keys = keys(type);
+    for (String key : node.propertyNames()) {
+      if (!keys.contains(key)) {
+        throw new ConfigException(
+            file.originOf(node.get(key), where),
+            "%s%s: there is no such key%s; expected one of %s"
+                .formatted(prefix, key, DidYouMean.hint(key, keys), String.join(", ", keys)));
+      }
+    }
+    RecordComponent[] components = type.getRecordComponents();
+    Class<?>[] types = Stream.of(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
+    Object[] values =
+        Stream.of(components)
+            .map(each -> value(each, given(each, node, prefix, where), prefix + key(each)))
+            .toArray();
+    try {
+      return type.getDeclaredConstructor(types).newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw e.getCause() instanceof InvalidSetting invalid
+          ? error(prefix + invalid.key, invalid.problem)
+          : new IllegalStateException(e);
+    }
+  }
+
+  /** A key's override, else its value in the file; null when empty. Records the key's origin. */
+  private @Nullable JsonNode given(
+      RecordComponent component, JsonNode section, String prefix, String where) {
+    String path = prefix + key(component);
+    JsonNode value = section.get(key(component));
+    origins.put(path, file.originOf(value, where));
+    Overrides.Value override = overrides.at(path);
+    if (override != null) {
+      origins.put(path, override.where());
+      String text = override.text();
+      value = component.getType() == List.class ? words(text) : new StringNode(text);
+    }
+    return value instanceof StringNode text && text.stringValue().isEmpty() ? null : value;
+  }
+
+  /** Whether the file or an override sets anything in the section. */
+  private boolean isSet(Class<?> type, JsonNode node, String path) {
+    boolean isSet = !keys(type).containsAll(node.propertyNames());
+    for (RecordComponent each : type.getRecordComponents()) {
+      isSet |= given(each, node, path + ".", originOf(path)) != null;
+      isSet |= isSection(each.getType()) && isSet(each.getType(), EMPTY, path + "." + key(each));
+    }
+    return isSet;
+  }
+
+  private @Nullable Object value(RecordComponent component, @Nullable JsonNode given, String path) {
+    Class<?> type = component.getType();
+    JsonNode value = given == null ? defaultOf(component) : given;
+    boolean isOptional = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+    if (type == Endpoint.class && !(value instanceof ArrayNode)) {
+      ObjectNode keys = endpointKeys(value, defaultOf(component));
+      if (isSet(EndpointKeys.class, keys, path)) {
+        EndpointKeys both = section(EndpointKeys.class, keys, path + ".", originOf(path));
+        return new Endpoint(both.listen, both.advertise == null ? both.listen : both.advertise);
+      }
+      value = null;
+    } else if (isSection(type) && (value == null || value.isObject())) {
+      JsonNode keys = value == null ? EMPTY : value;
+      boolean isAbsent = isOptional && !isSet(type, keys, path);
+      return isAbsent ? null : section(type, keys, path + ".", originOf(path));
+    }
+    if (value == null) {
+      if (isOptional) {
+        return null;
+      }
+      throw error(path, "missing; expected " + form(type));
+    }
+    if (value.isArray() && component.getGenericType() instanceof ParameterizedType list) {
+      Class<?> itemType = (Class<?>) list.getActualTypeArguments()[0];
+      return value.valueStream().map(item -> item(itemType, item, path)).toList();
+    }
+    Object scalar = scalar(type, value, path);
+    if (scalar instanceof Number number) {
+      checkBounds(component, number.longValue(), path);
+    }
+    return scalar;
+  }
+
+  private Object item(Class<?> type, JsonNode item, String path) {
+    if (!isSection(type)) {
+      return scalar(type, item, path);
+    }
+    String where = file.originOf(item, originOf(path));
+    String nameKey = key(type.getRecordComponents()[0]);
+    if (!item.path(nameKey).isString()) {
+      throw new ConfigException(where, path + ": each item needs the key " + nameKey);
+    }
+    return section(type, item, path + "." + item.get(nameKey).stringValue() + ".", where);
+  }
+
+  private Object scalar(Class<?> type, JsonNode value, String path) {
+    String found =
+        value.isArray() ? "a list" : value.isObject() ? "a mapping" : '"' + value.asString() + '"';
+    try {
+      Object scalar = value.isString() && !isSection(type) ? reader.treeToValue(value, type) : null;
+      if (scalar != null) {
+        return scalar;
+      }
+    } catch (JacksonException | IllegalArgumentException e) {
+      // reported below
+    }
+    throw error(path, "expected " + form(type) + ", found " + found);
+  }
+
+  private void checkBounds(RecordComponent component, long found, String path) {
+    Setting setting = component.getAnnotation(Setting.class);
+    if (setting == null || setting.max().isEmpty()) {
+      return;
+    }
+    boolean isSize = component.getType() == long.class;
+    if (found < bound(setting.min()) || found > bound(setting.max())) {
+      throw error(
+          path,
+          "expected a %s from %s to %s, found %s"
+              .formatted(
+                  isSize ? "size" : "whole number",
+                  setting.min(),
+                  setting.max(),
+                  isSize ? Units.formatBytes(found) : Long.toString(found)));
+    }
+  }
+
+  private static long bound(String text) {
+    return Units.parseBytes(text).orElseThrow();
+  }
+
+  private String originOf(String path) {
+    return origins.getOrDefault(path, file.name());
+  }
+
+  private ConfigException error(String path, String problem) {
+    return new ConfigException(originOf(path), path + ": " + problem);
+  }
+
+  private static @Nullable JsonNode defaultOf(RecordComponent component) {
+    Setting setting = component.getAnnotation(Setting.class);
+    if (setting != null && component.getType() == List.class) {
+      return ClusterYaml.MAPPER.createArrayNode();
+    }
+    return setting == null || setting.value().isEmpty() ? null : new StringNode(setting.value());
+  }
+
+  /** A single text means {@code listen}, which also has the endpoint's default. */
+  private static ObjectNode endpointKeys(@Nullable JsonNode value, @Nullable JsonNode byDefault) {
+    ObjectNode keys = value instanceof ObjectNode both ? both : EMPTY.objectNode();
+    JsonNode listen = value instanceof StringNode ? value : byDefault;
+    if (listen != null) {
+      keys.putIfAbsent("listen", listen);
+    }
+    return keys;
+  }
+
+  private static String form(Class<?> type) {
+    return type.isEnum()
+        ? Stream.of(type.getEnumConstants())
+            .map(value -> ClusterYaml.MAPPER.valueToTree(value).asString())
+            .collect(Collectors.joining(" or "))
+        : FORMS.getOrDefault(type, "a mapping");
+  }
+
+  private static Set<String> keys(Class<?> type) {
+    return new TreeSet<>(Stream.of(type.getRecordComponents()).map(ConfigBinder::key).toList());
+  }
+
+  private static String key(RecordComponent component) {
+    return component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+  }
+
+  private static boolean isSection(Class<?> type) {
+    return type.isRecord() && type != HostPort.class;
+  }
+
+  private static JsonNode words(String text) {
+    ArrayNode words = ClusterYaml.MAPPER.createArrayNode();
+    Stream.of(text.strip().split("\\s*,\\s*")).forEach(words::add);
+    return words;
+  }
+}

@@ -1,0 +1,20 @@
+package dev.flotilla.server.config;
+
+import dev.flotilla.server.ServerException;
+import dev.flotilla.server.ServerException.Reason;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An invalid configuration. The message begins with its source: file and line, variable or flag.
+ */
+public final class ConfigException extends ServerException {
+  private static final long serialVersionUID = 1;
+
+  public ConfigException(String where, String problem) {
+    this(where, problem, null);
+  }
+
+  public ConfigException(String where, String problem, @Nullable Throwable cause) {
+    super(Reason.CONFIGURATION, where + ": " + problem, "", cause);
+  }
+}

@@ -1,0 +1,46 @@
+package dev.flotilla.server.config;
+
+import dev.flotilla.server.ServerException;
+import dev.flotilla.server.ServerException.Reason;
+import dev.flotilla.tls.Credentials;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the certificates that the cluster file names for a process. */
+public final class ProcessCredentials {
+  /** The certificate of an operator, which the command line uses. */
+  public static final String ADMIN = "admin";
+
+  public static final String BALANCER = "balancer";
+
+  static {
+    // Disable session tickets: a resumed session skips the certificate check, so a revoked client
+    // could reconnect. The JDK reads these properties once, before the first connection.
+    System.setProperty("jdk.tls.server.newSessionTicketCount", "0");
+    System.setProperty("jdk.tls.server.enableSessionTicketExtension", "false");
+  }
+
+  private ProcessCredentials() {}
+
+  /**
+   * Loads the credentials; returns null when the cluster has no TLS.
+   *
+   * @param name of the process, as in {@code n1}
+   * @throws ServerException when a file is missing or wrong
+   */
+  public static @Nullable Credentials load(ClusterConfig config, String name) {
+    ClusterConfig.Tls tls = config.security().tls();
+    if (tls == null) {
+      return null;
+    }
+    try {
+      return Credentials.load(tls.files(name));
+    } catch (IOException e) {
+      throw new ServerException(
+          Reason.CONFIGURATION,
+          "The certificate of " + name + " cannot be used: " + e.getMessage() + ".",
+          "Make it with flotilla cert create " + name + ", where ca.key is, and copy it here.",
+          e);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package dev.flotilla.server.config;
+
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.mvcc.MvccSettings;
+import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.core.RaftOptions;
+import dev.flotilla.raft.log.WalOptions;
+import dev.flotilla.raft.snapshot.SnapshotExchange;
+import java.time.Duration;
+
+/**
+ * The sections {@code timings}, {@code limits} and {@code reads} of the cluster file. Each
+ * component is a key; a {@code long} is a size in bytes, an {@code int} a count.
+ */
+public record Tuning(Timings timings, Limits limits, Reads reads) {
+  public static final Tuning DEFAULT = ClusterYaml.defaults(Tuning.class);
+
+  /** Upper bound for a command's session, condition and framing. */
+  private static final int COMMAND_OVERHEAD_BYTES = 12 << 10;
+
+  public record Timings(
+      @Setting("50ms") Duration heartbeat,
+      @Setting("500ms") Duration electionTimeoutMin,
+      @Setting("1s") Duration electionTimeoutMax,
+      @Setting("100ms") Duration leaseMargin,
+      @Setting("5s") Duration requestTimeout) {
+
+    public Timings {
+      InvalidSetting.unless(
+          electionTimeoutMin.compareTo(heartbeat.multipliedBy(2)) >= 0,
+          "election-timeout-min",
+          "expected at least two heartbeats, so that one may be lost");
+      InvalidSetting.unless(
+          electionTimeoutMax.compareTo(electionTimeoutMin) > 0,
+          "election-timeout-max",
+          "expected more than election-timeout-min, so that timeouts can be randomised");
+      InvalidSetting.unless(
+          leaseMargin.compareTo(electionTimeoutMin) < 0,
+          "lease-margin",
+          "expected less than election-timeout-min");
+      InvalidSetting.unless(
+          requestTimeout.compareTo(Duration.ofMinutes(10)) <= 0,
+          "request-timeout",
+          "expected at most 10m");
+    }
+  }
+
+  public record Limits(
+      @Setting(value = "4KiB", min = "1", max = "64KiB") long keyBytes,
+      @Setting(value = "1MiB", min = "1", max = "4MiB") long valueBytes,
+      @Setting(value = "64MiB", min = "2MiB", max = "4GiB") long mailboxBytes,
+      @Setting(value = "16384", min = "1", max = "1048576") int mailboxRequests,
+      @Setting(value = "32MiB", min = "1MiB", max = "1GiB") long uncommittedBytes,
+      @Setting(value = "8MiB", min = "1MiB", max = "1GiB") long logCacheBytes,
+      @Setting(value = "16MiB", min = "64KiB", max = "1GiB") long segmentBytes,
+      @Setting(value = "16MiB", min = "64KiB", max = "1024GiB") long compactBytes,
+      @Setting(value = "50000", min = "100", max = "2147483647") int compactEntries,
+      @Setting(value = "4MiB", min = "0", max = "1024GiB") long keepBytes,
+      @Setting(value = "256MiB", min = "1MiB", max = "1024GiB") long walBytes,
+      @Setting(value = "64MiB", min = "0", max = "1024GiB") long diskReserveBytes,
+      @Setting(value = "64MiB", min = "0", max = "1024GiB") long snapshotBytesPerSecond) {
+
+    public Limits {
+      InvalidSetting.unless(
+          mailboxBytes >= keyBytes + valueBytes + COMMAND_OVERHEAD_BYTES,
+          "mailbox-bytes",
+          "expected more than key-bytes and value-bytes together, so that the largest write fits");
+      InvalidSetting.unless(
+          walBytes >= segmentBytes,
+          "wal-bytes",
+          "expected at least segment-bytes: the log has one file or more");
+    }
+  }
+
+  public record Reads(@Setting("false") boolean lease) {}
+
+  public RaftOptions raft() {
+    RaftOptions base = RaftOptions.DEFAULT;
+    return new RaftOptions(
+        timings.heartbeat.toNanos(),
+        timings.electionTimeoutMin.toNanos(),
+        timings.electionTimeoutMax.toNanos(),
+        // Shorter timeout after the connection to the leader breaks: it has probably failed.
+        timings.electionTimeoutMin.toNanos() * 3 / 10,
+        base.maxAppendBytes(),
+        base.maxInflightBytes(),
+        base.maxInflightAppends(),
+        limits.uncommittedBytes,
+        limits.logCacheBytes,
+        timings.electionTimeoutMax.toNanos(), // the group serves nothing during a transfer
+        reads.lease,
+        timings.leaseMargin.toNanos(),
+        base.quiesce());
+  }
+
+  public WalOptions wal() {
+    return new WalOptions(limits.segmentBytes);
+  }
+
+  public SnapshotExchange.Options snapshots() {
+    SnapshotExchange.Options base = SnapshotExchange.Options.DEFAULT;
+    return new SnapshotExchange.Options(
+        base.chunkBytes(), base.windowChunks(), limits.snapshotBytesPerSecond, base.stallNanos());
+  }
+
+  /** The largest command or query of a group; the state machine's own limits are a bit smaller. */
+  public int maxCommandBytes(GroupKind kind) {
+    long payload =
+        switch (kind) {
+          case KV -> limits.keyBytes + limits.valueBytes;
+          case MVCC -> MvccSettings.DEFAULT.maxCommandBytes();
+        };
+    return (int) payload + COMMAND_OVERHEAD_BYTES;
+  }
+
+  public NodeOptions.Limits node() {
+    NodeOptions.Limits base = NodeOptions.Limits.DEFAULT;
+    return new NodeOptions.Limits(
+        limits.mailboxBytes,
+        limits.mailboxRequests,
+        base.maxPeerBytes(),
+        base.maxEntryBytes(),
+        limits.compactBytes,
+        limits.compactEntries,
+        limits.keepBytes,
+        limits.walBytes,
+        (int) timings.requestTimeout.toMillis(),
+        limits.diskReserveBytes);
+  }
+}

@@ -1,0 +1,112 @@
+package dev.flotilla.server.config;
+
+import java.util.IdentityHashMap;
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
+import tools.jackson.dataformat.yaml.YAMLParser;
+
+/**
+ * A YAML or JSON document that knows the line of each value. Every scalar is text, because the type
+ * of its key decides what {@code 1e3} or {@code no} means.
+ */
+final class YamlTree {
+  private final String name;
+  private final IdentityHashMap<JsonNode, String> origins = new IdentityHashMap<>();
+  private final ObjectNode root;
+
+  /**
+   * @throws ConfigException when the text is not one valid mapping
+   */
+  YamlTree(String name, String text) {
+    this.name = name;
+    this.root = parse(text);
+  }
+
+  ObjectNode root() {
+    return root;
+  }
+
+  /** The file and line of a value, or {@code otherwise} for one that is not from the file. */
+  String originOf(@Nullable JsonNode value, String otherwise) {
+    return origins.getOrDefault(value, otherwise);
+  }
+
+  String name() {
+    return name;
+  }
+
+  private ObjectNode parse(String text) {
+    try (JsonParser parser = ClusterYaml.MAPPER.createParser(text)) {
+      if (parser.nextToken() == null) {
+        throw new ConfigException(
+            name, "the file is empty; expected the groups and nodes of a cluster");
+      }
+      String where = place(parser.currentTokenLocation());
+      if (!(value(parser, where) instanceof ObjectNode mapping)) {
+        throw new ConfigException(where, "expected a mapping with the keys cluster, groups, nodes");
+      }
+      if (parser.nextToken() != null) {
+        throw new ConfigException(
+            place(parser.currentTokenLocation()), "expected one document, found another");
+      }
+      return mapping;
+    } catch (JacksonException e) {
+      throw e.getCause() instanceof MarkedYamlEngineException yaml
+          ? new ConfigException(
+              name + yaml.getProblemMark().map(mark -> ":" + (mark.getLine() + 1)).orElse(""),
+              "not valid YAML: " + yaml.getProblem(),
+              e)
+          : new ConfigException(
+              place(e.getLocation()), "not valid YAML: " + e.getOriginalMessage(), e);
+    }
+  }
+
+  private JsonNode value(JsonParser parser, String where) {
+    if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
+      throw new ConfigException(where, "aliases are not supported; repeat the value");
+    }
+    JsonNode node =
+        switch (parser.currentToken()) {
+          case START_OBJECT -> mapping(parser);
+          case START_ARRAY -> {
+            ArrayNode list = JsonNodeFactory.instance.arrayNode();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+              list.add(value(parser, place(parser.currentTokenLocation())));
+            }
+            yield list;
+          }
+          case VALUE_NULL -> new StringNode("");
+          default -> new StringNode(parser.getString());
+        };
+    origins.put(node, where);
+    return node;
+  }
+
+  private ObjectNode mapping(JsonParser parser) {
+    ObjectNode mapping = JsonNodeFactory.instance.objectNode();
+    while (parser.nextToken() != JsonToken.END_OBJECT) {
+      String key = parser.currentName();
+      String where = place(parser.currentTokenLocation());
+      parser.nextToken();
+      JsonNode earlier = mapping.get(key);
+      if (earlier != null) {
+        throw new ConfigException(where, key + ": given twice, first at " + origins.get(earlier));
+      }
+      mapping.set(key, value(parser, where));
+    }
+    return mapping;
+  }
+
+  private String place(@Nullable TokenStreamLocation location) {
+    return location == null || location.getLineNr() < 1 ? name : name + ":" + location.getLineNr();
+  }
+}

@@ -1,0 +1,126 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.balancer.BalancerOptions;
+import dev.flotilla.balancer.BalancerServer;
+import dev.flotilla.balancer.EtcdOptions;
+import dev.flotilla.balancer.LocalNodes;
+import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.server.Version;
+import dev.flotilla.server.config.AccessFile;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.net.Network;
+import dev.flotilla.tls.Credentials;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A balancer in this JVM, configured by the cluster file. */
+public final class BalancerInstance implements AutoCloseable {
+  /** Shorter than the launcher's stop budget, because nodes need the larger part of it. */
+  private static final Duration DRAIN = Duration.ofSeconds(1);
+
+  private final BalancerServer server;
+  private final @Nullable AccessFile access;
+
+  /**
+   * Optional features of the dashboard.
+   *
+   * @param localNodes nodes that it can inject faults into; null = none
+   * @param grafana URL of Grafana, for a link; null = none
+   */
+  public record Operator(@Nullable LocalNodes localNodes, @Nullable String grafana) {
+    public static final Operator PLAIN = new Operator(null, null);
+  }
+
+  private BalancerInstance(BalancerServer server, @Nullable AccessFile access) {
+    this.server = server;
+    this.access = access;
+  }
+
+  /**
+   * Binds the port and serves; does not wait for nodes.
+   *
+   * @param operator optional features of the dashboard
+   * @param network event loops to share; null = the balancer's own
+   */
+  public static BalancerInstance start(
+      ClusterConfig config, Operator operator, @Nullable Network network) throws IOException {
+    Path file = config.balancer().access();
+    AccessFile access = file == null ? null : AccessFile.open(file);
+    try {
+      return new BalancerInstance(
+          BalancerServer.start(options(config, access, operator, network)), access);
+    } catch (IOException | RuntimeException e) {
+      if (access != null) {
+        access.close();
+      }
+      throw e;
+    }
+  }
+
+  private static BalancerOptions options(
+      ClusterConfig config,
+      @Nullable AccessFile access,
+      Operator operator,
+      @Nullable Network network)
+      throws IOException {
+    Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.BALANCER);
+    return new BalancerOptions(
+        RingSlots.layout(config),
+        http(config, config.balancer().listen(), credentials),
+        etcd(config, credentials),
+        Version.text(),
+        GateLimits.of(
+            (int) config.tuning().limits().keyBytes(),
+            (int) config.tuning().limits().valueBytes(),
+            config.tuning().timings().requestTimeout()),
+        RouterOptions.defaults(),
+        access,
+        config.balancer().jwtOptions(),
+        config.balancer().auditOptions(),
+        LogFiles::writeAudit,
+        operator.localNodes(),
+        operator.grafana(),
+        registry -> {
+          new ProcessMeters().bindTo(registry);
+          new SecurityMeters(config, credentials).bindTo(registry);
+        },
+        network);
+  }
+
+  private static HttpOptions http(
+      ClusterConfig config, HostPort listen, @Nullable Credentials credentials) {
+    return new HttpOptions(
+        listen.host(),
+        listen.port(),
+        config.hostNames(),
+        Set.copyOf(config.balancer().proxies()),
+        DRAIN,
+        credentials);
+  }
+
+  private static List<EtcdOptions> etcd(ClusterConfig config, @Nullable Credentials credentials) {
+    return config.etcdPorts().values().stream()
+        .map(port ->
+            new EtcdOptions(
+                http(config, port.etcd().listen(), credentials),
+                config.groupNamed(port.group()).id(),
+                config.scheme() + port.etcd().advertise()))
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    server.close();
+    if (access != null) {
+      access.close();
+    }
+  }
+}

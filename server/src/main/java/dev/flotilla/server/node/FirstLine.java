@@ -1,0 +1,120 @@
+package dev.flotilla.server.node;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvRequest;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects from a connection's first line whether it uses HTTP or the {@linkplain LineProtocol line
+ * protocol}. Runs on the event loop.
+ */
+final class FirstLine extends ByteToMessageDecoder {
+  /**
+   * Matches an HTTP request line. {@code SET key HTTP/1.1} is a command, because any value is
+   * allowed. {@code SET /path HTTP/1.1} counts as HTTP, because a web page can send any method.
+   */
+  private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
+
+  /** A longer line is not treated as HTTP and needs a memory reservation. */
+  private static final int SMALL_BYTES = KvRequest.Get.INLINE_BYTES;
+
+  /** Receives the detected protocol. */
+  interface Listener {
+    /** Adds the HTTP handlers, which then receive the input from the first line on. */
+    void http(Channel connection);
+
+    /**
+     * @param line the command, without the line terminator
+     */
+    void command(Channel connection, ByteString line);
+
+    void refused(Channel connection, Map<String, ?> reason);
+
+    /** Whether the connection may hold a long line in memory until it closes. */
+    boolean reserveLargeBuffer(Channel connection);
+  }
+
+  private final int maxBytes;
+  private final Listener listener;
+  private int searched;
+  private boolean reserved;
+  private @Nullable Map<String, ?> refusal;
+  private boolean done;
+
+  FirstLine(int maxBytes, Listener listener) {
+    this.maxBytes = maxBytes;
+    this.listener = listener;
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    if (done) {
+      in.skipBytes(in.readableBytes()); // the connection carries one command
+      return;
+    }
+    int end = in.indexOf(in.readerIndex() + searched, in.writerIndex(), (byte) '\n');
+    int length = end < 0 ? in.readableBytes() : end - in.readerIndex();
+    if (refusal == null && length > SMALL_BYTES) {
+      refusal = checkLength(context.channel(), length);
+    }
+    if (end >= 0) {
+      decide(context, in, length);
+    } else if (refusal != null) {
+      // Discard the rest of the line: closing now would reset the connection and lose the response.
+      searched = 0;
+      in.skipBytes(length);
+    } else {
+      searched = length;
+    }
+  }
+
+  private @Nullable Map<String, ?> checkLength(Channel connection, int length) {
+    if (length > maxBytes) {
+      return LineProtocol.tooLong();
+    }
+    reserved = reserved || listener.reserveLargeBuffer(connection);
+    return reserved ? null : LineProtocol.tooManyRequests();
+  }
+
+  /** Accepts a last line without a terminator. */
+  @Override
+  protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    if (!done && (refusal != null || in.isReadable())) {
+      decide(context, in, in.readableBytes());
+    } else if (!done) {
+      context.close();
+    }
+  }
+
+  private void decide(ChannelHandlerContext context, ByteBuf in, int length) {
+    done = true;
+    if (refusal != null) {
+      listener.refused(context.channel(), refusal);
+      return;
+    }
+    int start = in.readerIndex();
+    if (length <= SMALL_BYTES
+        && HTTP.matcher(in.toString(start, length, StandardCharsets.ISO_8859_1)).matches()) {
+      listener.http(context.channel());
+      context.pipeline().remove(this); // forwards the buffered bytes
+      return;
+    }
+    boolean carriageReturn = length > 0 && in.getByte(start + length - 1) == '\r';
+    byte[] line = new byte[carriageReturn ? length - 1 : length];
+    in.readBytes(line);
+    listener.command(context.channel(), ByteString.copyFrom(line));
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    context.close(); // the client disconnected
+  }
+}

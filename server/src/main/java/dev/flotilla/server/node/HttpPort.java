@@ -1,0 +1,326 @@
+package dev.flotilla.server.node;
+
+import static java.time.format.DateTimeFormatter.RFC_1123_DATE_TIME;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.SiteCheck;
+import dev.flotilla.server.json.Json;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/**
+ * A small HTTP server that also serves the {@linkplain LineProtocol line protocol}. Each connection
+ * carries one request.
+ *
+ * <p>Other clients cannot starve health probes: incomplete requests time out, the oldest waiting
+ * connection is closed at the connection limit, and running requests may use only half of the
+ * connections.
+ */
+final class HttpPort implements AutoCloseable {
+  static final int MAX_CONNECTIONS = 64;
+
+  /** Limit for concurrent requests; {@link #isProbe probes} are exempt. */
+  static final int MAX_BUSY = 32;
+
+  private static final int MAX_REQUEST_BYTES = 64 << 10;
+
+  /** Connections that may have a long line or a large value in memory. */
+  static final int MAX_LARGE = 4;
+
+  /** Closes every connection eventually, even if the client never reads the response. */
+  private static final Duration MAX_CONNECTION_TIME = Duration.ofSeconds(60);
+
+  /**
+   * @param path without the query
+   * @param query decoded; empty when there is none
+   */
+  record Request(
+      String method,
+      String path,
+      String query,
+      SocketAddress remote,
+      NodeHttpAccess.Caller caller) {}
+
+  /**
+   * @param headers added to the standard headers
+   */
+  record Response(int status, String contentType, String body, Map<String, String> headers) {
+    static Response text(int status, String line) {
+      return new Response(status, "text/plain; charset=utf-8", line + "\n", Map.of());
+    }
+
+    static Response json(int status, Object document) {
+      return new Response(status, "application/json", Json.text(document) + "\n", Map.of());
+    }
+
+    Response with(String header, String value) {
+      return new Response(status, contentType, body, Map.of(header, value));
+    }
+  }
+
+  private final Function<Request, Response> pages;
+  private final LineProtocol commands;
+  private final Duration requestTimeout;
+  private final NodeHttpAccess access;
+  private final SiteCheck site;
+  private final EventLoopGroup loop;
+  private final ExecutorService workers;
+  private final Channel server;
+
+  /** Connections without a complete request, oldest first. Event loop only. */
+  private final Set<Channel> waiting = new LinkedHashSet<>();
+
+  private final Semaphore large = new Semaphore(MAX_LARGE);
+
+  /** Number of requests in progress. Event loop only. */
+  private int busy;
+
+  /**
+   * Binds the address and serves.
+   *
+   * @param name prefix of the thread names
+   * @param requestTimeout time limit for receiving an HTTP request; does not apply to line
+   *     commands, which may be typed by hand
+   * @param pages answers requests, each on a thread of its own
+   * @param access provides TLS and identifies callers
+   * @param site rejects cross-site requests
+   */
+  HttpPort(
+      String name,
+      InetSocketAddress listen,
+      Duration requestTimeout,
+      Function<Request, Response> pages,
+      LineProtocol commands,
+      NodeHttpAccess access,
+      SiteCheck site)
+      throws IOException {
+    this.pages = pages;
+    this.commands = commands;
+    this.requestTimeout = requestTimeout;
+    this.access = access;
+    this.site = site;
+    workers =
+        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name(name + "-http-", 0).factory());
+    // A dedicated event loop keeps probes working while the Raft transport's loops are busy.
+    loop =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory(name + "-http", true), NioIoHandler.newFactory());
+    ChannelFuture bound =
+        new ServerBootstrap()
+            .group(loop)
+            .channel(NioServerSocketChannel.class)
+            .option(ChannelOption.SO_REUSEADDR, true)
+            // nc half-closes the connection after the command and still reads the response.
+            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+            .childHandler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel connection) {
+                    accept(connection);
+                  }
+                })
+            .bind(listen)
+            .awaitUninterruptibly();
+    server = bound.channel();
+    if (!bound.isSuccess()) {
+      close();
+      throw new IOException(String.valueOf(bound.cause().getMessage()), bound.cause());
+    }
+  }
+
+  int port() {
+    return ((InetSocketAddress) server.localAddress()).getPort();
+  }
+
+  private void accept(Channel connection) {
+    if (waiting.size() + busy >= MAX_CONNECTIONS) {
+      (waiting.isEmpty() ? connection : waiting.iterator().next()).close();
+    }
+    waiting.add(connection);
+    connection.closeFuture().addListener(closed -> waiting.remove(connection));
+    closeAfter(connection, MAX_CONNECTION_TIME, () -> true);
+    access.encrypt(connection);
+    connection.pipeline().addLast(new FirstLine(commands.maxLineBytes(), new Protocols()));
+  }
+
+  private static void closeAfter(Channel connection, Duration delay, BooleanSupplier condition) {
+    Runnable close =
+        () -> {
+          if (condition.getAsBoolean()) {
+            connection.close();
+          }
+        };
+    Future<?> timer = connection.eventLoop().schedule(close, delay.toNanos(), TimeUnit.NANOSECONDS);
+    connection.closeFuture().addListener(closed -> timer.cancel(false));
+  }
+
+  private final class Protocols implements FirstLine.Listener {
+    @Override
+    public void http(Channel connection) {
+      closeAfter(connection, requestTimeout, () -> waiting.contains(connection));
+      connection
+          .pipeline()
+          .addLast(
+              new HttpServerCodec(), new HttpObjectAggregator(MAX_REQUEST_BYTES), new Connection());
+    }
+
+    @Override
+    public void command(Channel connection, ByteString line) {
+      if (!access.caller(connection).mayCommand()) {
+        write(connection, LineProtocol.denied());
+      } else if (busy >= MAX_BUSY) {
+        write(connection, LineProtocol.tooManyRequests());
+      } else if (waiting.remove(connection)) {
+        beginAnswer(connection);
+        // Encode on the event loop, so that a large value does not block the node's thread.
+        commands
+            .answer(line, () -> acquireLarge(connection))
+            .thenAcceptAsync(answer -> write(connection, answer), connection.eventLoop());
+      }
+    }
+
+    @Override
+    public void refused(Channel connection, Map<String, ?> reason) {
+      write(connection, reason);
+    }
+
+    @Override
+    public boolean reserveLargeBuffer(Channel connection) {
+      return access.caller(connection).mayCommand() && acquireLarge(connection);
+    }
+
+    private boolean acquireLarge(Channel connection) {
+      boolean acquired = large.tryAcquire();
+      if (acquired) {
+        connection.closeFuture().addListener(closed -> large.release());
+      }
+      return acquired;
+    }
+
+    private void write(Channel connection, Map<String, ?> answer) {
+      String line = Json.text(answer) + "\n";
+      connection
+          .writeAndFlush(Unpooled.copiedBuffer(line, StandardCharsets.UTF_8))
+          .addListener(ChannelFutureListener.CLOSE);
+    }
+  }
+
+  private void beginAnswer(Channel connection) {
+    busy++;
+    connection.closeFuture().addListener(closed -> busy--);
+  }
+
+  /** Whether the path is a health probe, which is answered even under overload. */
+  static boolean isProbe(String path) {
+    return path.equals("/livez") || path.equals("/readyz");
+  }
+
+  @Override
+  public void close() {
+    server.close().awaitUninterruptibly();
+    workers.shutdownNow();
+    try {
+      // Interrupted requests are still answered, which needs the loop.
+      var _ = workers.awaitTermination(1, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+  }
+
+  private final class Connection extends SimpleChannelInboundHandler<FullHttpRequest> {
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, FullHttpRequest message) {
+      Channel connection = context.channel();
+      if (!waiting.remove(connection)) {
+        return; // a second request, or closed to make room
+      }
+      if (message.decoderResult().isFailure()) {
+        write(connection, Response.text(400, "this is not an HTTP request"));
+        return;
+      }
+      try {
+        site.check(message);
+      } catch (HttpProblem e) {
+        write(connection, Response.text(e.status(), e.detail()));
+        return;
+      }
+      String[] target = message.uri().split("\\?", 2);
+      if (busy >= MAX_BUSY && !isProbe(target[0])) {
+        write(connection, Response.text(503, "too many requests").with("Retry-After", "1"));
+        return;
+      }
+      Request request =
+          new Request(
+              message.method().name(),
+              target[0],
+              target.length == 1 ? "" : target[1].replace("%2C", ","),
+              connection.remoteAddress(),
+              access.caller(connection));
+      beginAnswer(connection);
+      workers.execute(() -> write(connection, pages.apply(request)));
+    }
+
+    private void write(Channel connection, Response response) {
+      DefaultFullHttpResponse message =
+          new DefaultFullHttpResponse(
+              HttpVersion.HTTP_1_1,
+              HttpResponseStatus.valueOf(response.status()),
+              Unpooled.copiedBuffer(response.body(), StandardCharsets.UTF_8));
+      message
+          .headers()
+          .set(HttpHeaderNames.DATE, RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC)))
+          .set(HttpHeaderNames.CONTENT_TYPE, response.contentType())
+          .set(HttpHeaderNames.CONTENT_LENGTH, message.content().readableBytes())
+          .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE)
+          .set(HttpHeaderNames.CACHE_CONTROL, HttpHeaderValues.NO_STORE)
+          // Prevent content sniffing in browsers.
+          .set("X-Content-Type-Options", "nosniff");
+      response.headers().forEach(message.headers()::set);
+      connection.writeAndFlush(message).addListener(ChannelFutureListener.CLOSE);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      context.close(); // the client disconnected or sent invalid HTTP
+    }
+  }
+}

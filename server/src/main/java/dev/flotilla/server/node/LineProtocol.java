@@ -1,0 +1,231 @@
+package dev.flotilla.server.node;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Tuning;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.slot.Slots;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A text protocol for use with {@code nc}: {@code SET key value}, {@code GET key} and {@code DELETE
+ * key}. The response is one line of JSON.
+ *
+ * <p>The node serves the groups it leads. For other groups it returns the address of the leader or
+ * of another member. Commands are never retried, so an outcome may be unknown.
+ */
+final class LineProtocol {
+  private static final int TIMEOUT_MILLIS = 5_000;
+  private static final Map<String, String> DONE = Map.of("status", "OK");
+
+  private final ClusterConfig config;
+  private final ClusterConfig.Node self;
+  private final SlotTable slots;
+  private final NodeHandler node;
+  private final Tuning.Limits limits;
+
+  LineProtocol(ClusterConfig config, ClusterConfig.Node self, NodeHandler node) {
+    this.config = config;
+    this.self = self;
+    this.slots = RingSlots.genesis(config);
+    this.node = node;
+    this.limits = config.tuning().limits();
+  }
+
+  /** The longest line that may be a command. */
+  int maxLineBytes() {
+    return Math.toIntExact("DELETE  \r\n".length() + limits.keyBytes() + limits.valueBytes());
+  }
+
+  static Map<String, ?> tooLong() {
+    return error("TOO_LARGE", "the line is longer than any command");
+  }
+
+  static Map<String, ?> denied() {
+    return error("UNAUTHENTICATED", "this port needs TLS and a certificate of admin or a client");
+  }
+
+  static Map<String, ?> tooManyRequests() {
+    return error("OVERLOADED", "too many requests");
+  }
+
+  /**
+   * Completes by the timeout or shortly after, never exceptionally.
+   *
+   * @param reserveMemory reserves memory for reading a large value; returns false if none is free
+   */
+  CompletableFuture<Map<String, ?>> answer(ByteString line, BooleanSupplier reserveMemory) {
+    if (!line.isValidUtf8()) {
+      return refused("BAD_REQUEST", "expected text in UTF-8");
+    }
+    String[] words = line.toStringUtf8().split(" ", 3);
+    String verb = words[0].toUpperCase(Locale.ROOT);
+    boolean set = verb.equals("SET");
+    boolean get = verb.equals("GET");
+    if (!(set || get || verb.equals("DELETE")) || words.length != (set ? 3 : 2)) {
+      return refused("BAD_REQUEST", "expected SET key value, GET key or DELETE key");
+    }
+    ByteString key = ByteString.copyFromUtf8(words[1]);
+    ByteString value = set ? ByteString.copyFromUtf8(words[2]) : ByteString.EMPTY;
+    if (key.isEmpty()) {
+      return refused("BAD_REQUEST", "the key is empty");
+    }
+    if (key.size() > limits.keyBytes() || value.size() > limits.valueBytes()) {
+      return refused(
+          "TOO_LARGE",
+          "a key has at most %d bytes and a value %d"
+              .formatted(limits.keyBytes(), limits.valueBytes()));
+    }
+    int owner = slots.groupOf(Slots.of(key.toByteArray()));
+    ClusterConfig.Group group =
+        config.groups().stream().filter(known -> known.id() == owner).findFirst().orElseThrow();
+    if (!config.groupsOf(self).contains(group)) {
+      return completed(notLeader(config.hostsOf(group).getFirst()));
+    }
+    if (get) {
+      return read(owner, key, KvRequest.Get.INLINE_BYTES, reserveMemory);
+    }
+    Command.Builder command = Command.newBuilder();
+    if (set) {
+      command.setPut(Put.newBuilder().setKey(key).setValue(value));
+    } else {
+      command.setDelete(Delete.newBuilder().setKey(key));
+    }
+    return submit(Request.newBuilder().setGroup(owner).setCommand(command.build().toByteString()))
+        .thenApply(reply ->
+            isApplied(reply) ? written(parse(CommandResult.parser(), reply)) : failed(reply));
+  }
+
+  /** The first read omits a large value. A second read fetches it after reserving memory. */
+  private CompletableFuture<Map<String, ?>> read(
+      int group, ByteString key, int maxValueBytes, BooleanSupplier reserveMemory) {
+    Get get = Get.newBuilder().setKey(key).setMaxValueBytes(maxValueBytes).build();
+    ByteString query = Query.newBuilder().setGet(get).build().toByteString();
+    return submit(Request.newBuilder().setGroup(group).setQuery(query))
+        .thenCompose(reply -> {
+          if (!isApplied(reply)) {
+            return completed(failed(reply));
+          }
+          QueryResult result = parse(QueryResult.parser(), reply);
+          if (result.getValueBytes() == 0 || maxValueBytes >= limits.valueBytes()) {
+            return completed(found(result));
+          }
+          return reserveMemory.getAsBoolean()
+              ? read(group, key, (int) limits.valueBytes(), reserveMemory)
+              : completed(tooManyRequests());
+        });
+  }
+
+  private CompletableFuture<Reply> submit(Request.Builder request) {
+    CompletableFuture<Reply> answer = new CompletableFuture<>();
+    node.submit(
+        new ClientChannel() {
+          @Override
+          public void reply(Reply reply) {
+            answer.complete(reply);
+          }
+
+          @Override
+          public void flush() {
+            // Replies are not buffered.
+          }
+        },
+        RequestBatch.newBuilder()
+            .setClusterId(config.clusterId())
+            .addRequests(request.setId(1).setTimeoutMillis(TIMEOUT_MILLIS))
+            .build());
+    return answer;
+  }
+
+  private static boolean isApplied(Reply reply) {
+    return reply.getOutcome() == Outcome.OUTCOME_APPLIED;
+  }
+
+  private Map<String, ?> failed(Reply reply) {
+    return reply.getError() == ErrorCode.ERROR_CODE_NOT_LEADER
+        ? notLeader(config.known(reply.getLeader().getNode()).orElse(null))
+        : error(
+            reply.getError().name().replace("ERROR_CODE_", ""),
+            reply.getMessage(),
+            reply.getOutcome() == Outcome.OUTCOME_UNKNOWN ? "unknown" : "not_applied");
+  }
+
+  private static <M> M parse(Parser<M> parser, Reply reply) {
+    try {
+      return parser.parseFrom(reply.getResult());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the state machine's own answer cannot be read", e);
+    }
+  }
+
+  private static Map<String, ?> written(CommandResult result) {
+    return switch (result.getStatus()) {
+      case STATUS_OK, STATUS_NOT_FOUND -> DONE;
+      default -> refusal(result.getStatus(), result.getMessage());
+    };
+  }
+
+  private static Map<String, ?> found(QueryResult result) {
+    return switch (result.getStatus()) {
+      case STATUS_NOT_FOUND -> Json.object("value", null);
+      case STATUS_OK ->
+          result.getValueBytes() > 0 // written before the limit was lowered
+              ? error("TOO_LARGE", "the value has " + result.getValueBytes() + " bytes")
+              : result.getValue().isValidUtf8()
+                  ? Json.object("value", result.getValue().toStringUtf8())
+                  : error("NOT_TEXT", "the value is not text; read it through the balancer");
+      default -> refusal(result.getStatus(), result.getMessage());
+    };
+  }
+
+  private static Map<String, ?> refusal(Status status, String message) {
+    return error(status.name().replace("STATUS_", ""), message);
+  }
+
+  /**
+   * @param leader null = unknown
+   */
+  private static Map<String, ?> notLeader(ClusterConfig.@Nullable Node leader) {
+    String hint = leader == null ? null : leader.http().advertise().toString();
+    return Json.object("error", "NOT_LEADER", "leader_hint", hint);
+  }
+
+  private static CompletableFuture<Map<String, ?>> refused(String code, String message) {
+    return completed(error(code, message));
+  }
+
+  private static CompletableFuture<Map<String, ?>> completed(Map<String, ?> document) {
+    return CompletableFuture.completedFuture(document);
+  }
+
+  private static Map<String, ?> error(String code, String message) {
+    return error(code, message, "not_applied");
+  }
+
+  private static Map<String, ?> error(String code, String message, String outcome) {
+    return Json.object("error", code, "outcome", outcome, "message", message);
+  }
+}

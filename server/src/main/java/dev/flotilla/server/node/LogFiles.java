@@ -1,0 +1,168 @@
+package dev.flotilla.server.node;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.Layout;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.util.FileSize;
+import io.grpc.StatusRuntimeException;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
+
+/**
+ * Logs to files in the data directory, so that the terminal shows only the command's output. Each
+ * log keeps {@value #KEPT} rotated files of {@value #MEBIBYTES} MiB.
+ */
+public final class LogFiles {
+  private static final int KEPT = 5;
+  private static final int MEBIBYTES = 16;
+
+  /**
+   * gRPC logs service failures here, and also malformed messages, as status exceptions. The field
+   * keeps the logger's filter alive: java.util.logging references loggers weakly.
+   */
+  private static final Logger GRPC_CALLS =
+      Logger.getLogger("io.grpc.internal.SerializeReentrantCallsDirectExecutor");
+
+  /** Null until {@link #start}; audit lines then go to the default log. */
+  private static volatile @Nullable RollingFileAppender<ILoggingEvent> auditFile;
+
+  private LogFiles() {}
+
+  /**
+   * Writes a line to the audit log.
+   *
+   * @throws IOException when it was not written
+   */
+  static void writeAudit(String line) throws IOException {
+    RollingFileAppender<ILoggingEvent> file = auditFile;
+    if (file != null && !file.isStarted()) {
+      file.start(); // it stopped at the last error
+    }
+    LoggerFactory.getLogger(AuditLog.LOGGER).info(line);
+    if (file != null && !file.isStarted()) {
+      throw new IOException("cannot write " + file.getFile());
+    }
+  }
+
+  /** Stops on a write error, so that the error can be detected. The default appender ignores it. */
+  private static final class AuditFile extends RollingFileAppender<ILoggingEvent> {
+    @Override
+    public void openFile(String name) throws IOException {
+      super.openFile(name); // creates the directory
+      setOutputStream(new FileOutputStream(name, true));
+    }
+  }
+
+  /**
+   * Starts logging to {@code directory/name.log} and keeps Spring Boot from configuring logging
+   * again.
+   *
+   * @param level of Flotilla's packages; libraries log from INFO
+   * @param toOutput whether to log to standard output too, as containers expect
+   */
+  public static Path start(Path directory, String name, String level, boolean toOutput)
+      throws IOException {
+    System.setProperty("org.springframework.boot.logging.LoggingSystem", "none");
+    PrivateDirectory.create(directory);
+    Path file = directory.resolve(name + ".log");
+    LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    context.reset();
+    RollingFileAppender<ILoggingEvent> appender =
+        file(new RollingFileAppender<>(), context, directory, name, ".log", new LogLayout());
+    ch.qos.logback.classic.Logger audit = context.getLogger(AuditLog.LOGGER);
+    audit.setAdditive(false);
+    PatternLayout plain = new PatternLayout();
+    plain.setPattern("%msg%n");
+    auditFile = file(new AuditFile(), context, directory, name, ".audit.jsonl", plain);
+    audit.addAppender(auditFile);
+
+    // gRPC uses java.util.logging, which would print to the terminal.
+    SLF4JBridgeHandler.removeHandlersForRootLogger();
+    SLF4JBridgeHandler.install();
+
+    ch.qos.logback.classic.Logger root =
+        context.getLogger(ch.qos.logback.classic.Logger.ROOT_LOGGER_NAME);
+    root.setLevel(Level.INFO);
+    root.addAppender(appender);
+    if (toOutput) {
+      ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
+      console.setContext(context);
+      console.setEncoder(encoder(context, new LogLayout()));
+      console.start();
+      root.addAppender(console);
+    }
+    context.getLogger("io.grpc").setLevel(Level.WARN);
+    // These loggers write a stack trace for every malformed frame and every message that is too
+    // large, so any client could fill the log files. The metric flotilla_node_calls_refused_total
+    // counts these frames instead.
+    context.getLogger("io.grpc.netty.NettyServerHandler").setLevel(Level.ERROR);
+    context.getLogger("io.grpc.netty.NettyServerStream").setLevel(Level.ERROR);
+    GRPC_CALLS.setFilter(record -> !(record.getThrown() instanceof StatusRuntimeException));
+    // This logger writes a stack trace for every failed DNS lookup. Our code logs the failure once.
+    context.getLogger("io.grpc.internal.ManagedChannelImpl").setLevel(Level.ERROR);
+    context.getLogger("io.netty").setLevel(Level.WARN);
+    context.getLogger("dev.flotilla").setLevel(Level.toLevel(level, Level.INFO));
+    return file;
+  }
+
+  /** An appender to {@code directory/name + ending}. Its old files are {@code name.1} and so on. */
+  private static RollingFileAppender<ILoggingEvent> file(
+      RollingFileAppender<ILoggingEvent> appender,
+      LoggerContext context,
+      Path directory,
+      String name,
+      String ending,
+      Layout<ILoggingEvent> layout) {
+    appender.setContext(context);
+    appender.setFile(directory.resolve(name + ending).toString());
+    appender.setEncoder(encoder(context, layout));
+
+    FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
+    rolling.setContext(context);
+    rolling.setParent(appender);
+    rolling.setFileNamePattern(directory.resolve(name + ".%i" + ending).toString());
+    rolling.setMinIndex(1);
+    rolling.setMaxIndex(KEPT);
+    rolling.start();
+
+    SizeBasedTriggeringPolicy<ILoggingEvent> trigger = new SizeBasedTriggeringPolicy<>();
+    trigger.setContext(context);
+    trigger.setMaxFileSize(new FileSize(MEBIBYTES * FileSize.MB_COEFFICIENT));
+    trigger.start();
+
+    appender.setRollingPolicy(rolling);
+    appender.setTriggeringPolicy(trigger);
+    appender.start();
+    return appender;
+  }
+
+  private static Encoder<ILoggingEvent> encoder(
+      LoggerContext context, Layout<ILoggingEvent> layout) {
+    layout.setContext(context);
+    layout.start();
+    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+    encoder.setContext(context);
+    encoder.setCharset(StandardCharsets.UTF_8);
+    encoder.setLayout(layout);
+    encoder.start();
+    return encoder;
+  }
+
+  public static void stop() {
+    ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
+  }
+}

@@ -1,0 +1,249 @@
+package dev.flotilla.server.node;
+
+import static dev.flotilla.server.node.HttpPort.Response.json;
+import static dev.flotilla.server.node.HttpPort.Response.text;
+
+import dev.flotilla.balancer.http.SiteCheck;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.node.HttpPort.Request;
+import dev.flotilla.server.node.HttpPort.Response;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.proto.admin.v1.MembershipStatus;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.raft.AdminAudit;
+import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.tls.Credentials;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's HTTP server for operators, health probes and Prometheus: {@code /livez /readyz
+ * /raft/status /status /cluster /metrics} and {@code POST /step-down}. Every response has a time
+ * limit, so a node that hangs is reported. The same port takes the {@linkplain LineProtocol line
+ * protocol}.
+ */
+public final class NodeHttp implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeHttp.class);
+  private static final long STATUS_TIMEOUT_MILLIS = 2_000;
+
+  /** A state hash reads the whole state. */
+  private static final long HASH_TIMEOUT_MILLIS = 30_000;
+
+  private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
+
+  private final HttpPort server;
+  private final NodeHandler node;
+  private final StatusJson documents;
+  private final Map<String, Route> reads;
+  private final Map<String, Route> writes;
+
+  private interface Route {
+    Response answer(Request request)
+        throws ExecutionException, InterruptedException, TimeoutException;
+  }
+
+  /**
+   * Binds the node's HTTP address and serves.
+   *
+   * @param meters the node's counters and timers in Prometheus' text format
+   * @param chaos the transport that requests may cut off; null = no fault injection
+   * @param credentials for TLS; null = plain text
+   */
+  public NodeHttp(
+      ClusterConfig config,
+      ClusterConfig.Node self,
+      NodeHandler node,
+      Supplier<String> meters,
+      @Nullable CuttableTransport chaos,
+      @Nullable Credentials credentials)
+      throws IOException {
+    this.node = node;
+    this.documents = new StatusJson(config, self);
+    this.reads =
+        Map.of(
+            "/livez", _ -> text(200, "ok"),
+            "/readyz", _ -> ready(status(false)),
+            "/raft/status", this::raftStatus,
+            "/status", _ -> json(200, documents.status(status(false))),
+            "/cluster", _ -> json(200, documents.cluster(status(false))),
+            "/metrics", _ -> metrics(StatusMeters.scrape(status(false)) + meters.get()));
+    this.writes =
+        chaos == null
+            ? Map.of("/step-down", this::stepDown)
+            : Map.of(
+                "/step-down", this::stepDown,
+                "/chaos/partition", request -> cut(config, chaos, request.query()),
+                "/chaos/heal", _ -> heal(chaos));
+    HostPort listen = self.http().listen();
+    try {
+      server =
+          new HttpPort(
+              self.name(),
+              new InetSocketAddress(listen.host(), listen.port()),
+              REQUEST_TIMEOUT,
+              this::handle,
+              new LineProtocol(config, self, node),
+              new NodeHttpAccess(config, credentials),
+              new SiteCheck(config.hostNames()));
+    } catch (IOException e) {
+      throw new IOException(
+          self.name() + " cannot serve HTTP on " + listen + ": " + e.getMessage(), e);
+    }
+  }
+
+  public int port() {
+    return server.port();
+  }
+
+  @Override
+  public void close() {
+    server.close();
+  }
+
+  private static Response problem(int status, String message) {
+    return json(status, Json.object("status", status, "detail", message));
+  }
+
+  private Response handle(Request request) {
+    try {
+      return answer(request);
+    } catch (TimeoutException e) {
+      return problem(503, "the node did not answer in time; its loop or disk may hang");
+    } catch (ExecutionException | RuntimeException e) {
+      LOG.warn("node http {} failed", request.path(), e);
+      return problem(500, "the node could not answer: " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return problem(503, "shutting down");
+    }
+  }
+
+  private Response answer(Request request)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    Route write = writes.get(request.path());
+    Route route = write == null ? reads.get(request.path()) : write;
+    if (route == null) {
+      return problem(
+          404, "there is nothing here; try /raft/status, /status, /cluster, /readyz or /metrics");
+    }
+    String method = write == null ? "GET" : "POST";
+    String requestMethod = request.method();
+    if (requestMethod.equals("OPTIONS")) {
+      return new Response(200, "text/plain", "", Map.of("Allow", method));
+    }
+    if (!requestMethod.equals(method) && !(write == null && requestMethod.equals("HEAD"))) {
+      return problem(405, request.path() + " takes " + method).with("Allow", method);
+    }
+    String denial = request.caller().denial(write != null);
+    if (denial != null && !HttpPort.isProbe(request.path())) {
+      return problem(request.caller() == NodeHttpAccess.Caller.PLAIN_TEXT ? 400 : 403, denial);
+    }
+    return route.answer(request);
+  }
+
+  private static Response metrics(String text) {
+    return new Response(200, MetricsPage.CONTENT_TYPE, text, Map.of());
+  }
+
+  /**
+   * Cuts the node off from the nodes in a query such as {@code from=n2,n3}; without a query, from
+   * all nodes.
+   */
+  private static Response cut(ClusterConfig config, CuttableTransport transport, String query) {
+    if (query.isEmpty()) {
+      transport.cutOff();
+      LOG.warn("event=chaos-partition from=everybody");
+      return json(200, Map.of("cutOffFrom", "everybody"));
+    }
+    List<String> names = List.of(query.replaceFirst("^from=", "").split(",", -1));
+    if (!query.startsWith("from=")
+        || names.stream().map(config::node).anyMatch(Optional::isEmpty)) {
+      return problem(400, "expected from=n2,n3 with nodes of this cluster");
+    }
+    transport.cutOff(
+        names.stream()
+            .map(name -> config.node(name).orElseThrow().id())
+            .collect(Collectors.toSet()));
+    LOG.warn("event=chaos-partition {}", query);
+    return json(200, Map.of("cutOffFrom", query));
+  }
+
+  private static Response heal(CuttableTransport transport) {
+    transport.heal();
+    LOG.warn("event=chaos-heal");
+    return json(200, Map.of("cutOffFrom", "nobody"));
+  }
+
+  private Response raftStatus(Request request)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    boolean withHash = request.query().contains("hash=true");
+    return json(200, documents.raftStatus(status(withHash), withHash));
+  }
+
+  /**
+   * Ready means that every replica runs, knows a leader, has a vote and serves keys. If a learner
+   * counted as ready, a rolling restart would stop the next node too early and lose the quorum.
+   */
+  private static Response ready(NodeStatus status) {
+    for (ReplicaStatus replica : status.getReplicasList()) {
+      String reason = whyNotReady(replica);
+      if (!reason.isEmpty()) {
+        return text(503, replica.getGroupName() + " " + reason);
+      }
+    }
+    return text(200, "ok");
+  }
+
+  private static String whyNotReady(ReplicaStatus replica) {
+    if (replica.getRole() == Role.ROLE_FAILED) {
+      return "stopped itself: " + replica.getFailure();
+    }
+    return switch (replica.getMembershipStatus()) {
+      case MEMBERSHIP_STATUS_JOINING -> "waits to be added";
+      case MEMBERSHIP_STATUS_REPLACED -> "waits to be added again, as another replica";
+      case MembershipStatus _ when replica.getRole() == Role.ROLE_LEARNER ->
+          "is catching up, without a vote yet";
+      case MembershipStatus _ ->
+          replica.getLeader() == 0 ? "has no leader" : replica.getOutOfService();
+    };
+  }
+
+  private Response stepDown(Request request)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    TransferLeadershipRequest all =
+        TransferLeadershipRequest.newBuilder().setTimeoutMillis(TRANSFER_TIMEOUT_MILLIS).build();
+    TransferLeadershipReply reply =
+        AdminAudit.transfer(node, String.valueOf(request.remote()), all)
+            .get(2 * TRANSFER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    if (reply.getTransfersCount() == 0) {
+      return problem(409, "this node leads no group");
+    }
+    boolean done =
+        reply.getTransfersList().stream().allMatch(TransferLeadershipReply.Transfer::getDone);
+    return json(done ? 200 : 503, documents.transfers(reply));
+  }
+
+  private NodeStatus status(boolean withHash)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    long millis = withHash ? HASH_TIMEOUT_MILLIS : STATUS_TIMEOUT_MILLIS;
+    return node.status(withHash).get(millis, TimeUnit.MILLISECONDS);
+  }
+}

@@ -1,0 +1,101 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.net.LocalCaller;
+import dev.flotilla.tls.CertificateIdentity;
+import dev.flotilla.tls.CertificateIdentity.Role;
+import dev.flotilla.tls.Credentials;
+import dev.flotilla.tls.TlsDetector;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslContext;
+import java.util.List;
+import java.util.Set;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Access control for a node's HTTP port. With TLS, the client certificate determines the rights;
+ * only health probes need none. Without TLS, any caller may read the status and use the line
+ * protocol, but administration needs a local caller or {@code admin: any}.
+ */
+final class NodeHttpAccess {
+  private static final Set<Role> READERS = Set.of(Role.BALANCER, Role.MONITOR, Role.NODE);
+  private static final String NEEDS_ADMIN = "this needs a certificate of the role admin";
+
+  private final ClusterConfig config;
+  private final @Nullable Credentials credentials;
+  private final @Nullable SslContext tls;
+
+  NodeHttpAccess(ClusterConfig config, @Nullable Credentials credentials) {
+    this.config = config;
+    this.credentials = credentials;
+    this.tls = credentials == null ? null : credentials.forPublicServer("http/1.1");
+  }
+
+  /** Adds the TLS handler to a new connection, if TLS is configured. */
+  void encrypt(Channel connection) {
+    if (tls != null) {
+      connection.pipeline().addLast(new TlsDetector(tls));
+    }
+  }
+
+  /** Identifies the caller. Call on the event loop, after the first bytes have arrived. */
+  Caller caller(Channel connection) {
+    if (credentials == null) {
+      boolean isTrusted =
+          config.adminFromAnywhere()
+              || LocalCaller.isLocal(connection.remoteAddress(), connection.localAddress());
+      return isTrusted ? Caller.ADMIN : Caller.REMOTE;
+    }
+    SSLSession session = TlsDetector.session(connection);
+    if (session == null) {
+      return Caller.PLAIN_TEXT;
+    }
+    if (credentials.isRevoked(session)) {
+      return Caller.ANONYMOUS;
+    }
+    List<Role> roles =
+        CertificateIdentity.of(session).stream()
+            .filter(identity -> identity.cluster().equals(config.clusterId()))
+            .map(CertificateIdentity::role)
+            .toList();
+    if (roles.contains(Role.ADMIN)) {
+      return Caller.ADMIN;
+    }
+    if (roles.contains(Role.CLIENT)) {
+      return Caller.CLIENT;
+    }
+    return roles.stream().anyMatch(READERS::contains) ? Caller.READER : Caller.ANONYMOUS;
+  }
+
+  enum Caller {
+    ADMIN,
+    /** A caller from another machine, when TLS is off. */
+    REMOTE,
+    CLIENT,
+    READER,
+    /** A TLS caller without an accepted certificate. */
+    ANONYMOUS,
+    /** A plain-text caller on a TLS port. */
+    PLAIN_TEXT;
+
+    /** The reason to deny a request; null if it is allowed. */
+    @Nullable String denial(boolean changes) {
+      return switch (this) {
+        case ADMIN -> null;
+        case REMOTE ->
+            changes
+                ? "call from the node's own machine, or set admin: any in its cluster file"
+                : null;
+        case CLIENT, READER -> changes ? NEEDS_ADMIN : null;
+        case ANONYMOUS -> changes ? NEEDS_ADMIN : "this needs a client certificate of this cluster";
+        case PLAIN_TEXT -> "this port speaks https";
+      };
+    }
+
+    /** Whether the caller may read and write keys through the line protocol. */
+    boolean mayCommand() {
+      return this == ADMIN || this == REMOTE || this == CLIENT;
+    }
+  }
+}

@@ -1,0 +1,127 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.net.Network;
+import dev.flotilla.raft.GroupMetrics;
+import dev.flotilla.raft.NodeMetrics;
+import dev.flotilla.raft.transport.NodeServer;
+import java.io.File;
+import java.util.Locale;
+
+/** The metrics of a node that are not in its status: counters and timers, read at each scrape. */
+record NodeMeters(
+    ClusterConfig config,
+    ClusterConfig.Node self,
+    NodeMetrics metrics,
+    StateMachines machines,
+    NodeServer server,
+    Network network,
+    SecurityMeters security) {
+
+  String scrape() {
+    MetricsPage page = MetricsPage.of(self.name());
+    node(page, metrics);
+    connections(page);
+    security.bindTo(page.registry());
+    metrics.groups().forEach((id, of) -> group(page.with("group", config.groupName(id)), id, of));
+    return page.text() + ProcessMeters.scrape();
+  }
+
+  private void node(MetricsPage page, NodeMetrics of) {
+    page.gauge(
+        "node_loop_busy_ratio",
+        "Share of the time since the start in which the node's loop was busy.",
+        of.busyRatio(System.nanoTime()));
+    page.gauge(
+        "node_applier_busy_ratio",
+        "Share of the time since the start in which the node's state machines were busy.",
+        of.applierBusyRatio(System.nanoTime()));
+    page.counter("node_requests", "Requests accepted from clients.", of.requestsReceived);
+    page.counter(
+        "node_requests_overloaded",
+        "Requests refused because too many were waiting.",
+        of.requestsOverloaded);
+    page.counter(
+        "node_peer_batches_dropped",
+        "Batches of peers' messages dropped because too many were waiting; they are sent again.",
+        of.peerBatchesDropped);
+    page.counter(
+        "node_peer_messages_refused",
+        "Peers' messages that were malformed, misaddressed or for a group not hosted here.",
+        of.peerMessagesRefused);
+    page.counter(
+        "wal_written_bytes", "Bytes written to the log, padding included.", of.walWrittenBytes);
+    page.timer("wal_fsync", "One write and fsync of the log, for all groups.", of.fsync);
+    page.gauge(
+        "node_disk_full",
+        "Whether writes are refused because the disk is nearly full.",
+        of.diskFull.get());
+    File folder = self.directory().toFile();
+    page.gauge("disk_usable_bytes", "Free space on the node's disk.", folder.getUsableSpace());
+    page.gauge("disk_total_bytes", "Size of the node's disk.", folder.getTotalSpace());
+  }
+
+  private void connections(MetricsPage page) {
+    String help = "gRPC calls ended with an error: no message, too large, unknown.";
+    server
+        .refusedCalls()
+        .forEach((code, count) ->
+            page.with("code", code.name().toLowerCase(Locale.ROOT))
+                .counter("node_calls_refused", help, count));
+    page.counter(
+        "node_connections_refused",
+        "gRPC connections closed by the process because too many were open.",
+        network.refusedConnections());
+    page.gauge(
+        "node_unread_reply_bytes",
+        "Replies in the process's memory that clients have not read yet.",
+        network.replies().heldBytes());
+    page.counter(
+        "node_replies_refused",
+        "Reads refused by the process because too many replies were unread.",
+        network.replies().refused());
+    page.counter(
+        "node_clients_disconnected",
+        "Clients disconnected by the process because they did not read.",
+        network.replies().disconnected());
+  }
+
+  private void group(MetricsPage page, int id, GroupMetrics of) {
+    page.counter("raft_heartbeats_sent", "Heartbeats sent.", of.heartbeatsSent);
+    page.counter("raft_heartbeats_acked", "Answers to heartbeats.", of.heartbeatsAcked);
+    String help = "Commands answered.";
+    page.with("outcome", "applied").counter("raft_proposals", help, of.proposalsApplied);
+    page.with("outcome", "not_applied").counter("raft_proposals", help, of.proposalsNotApplied);
+    page.with("outcome", "unknown").counter("raft_proposals", help, of.proposalsUnknown);
+    page.gauge(
+        "raft_proposals_pending", "Requests accepted and not answered yet.", of.pendingRequests());
+    page.counter("raft_reads", "Queries answered.", of.reads);
+    page.counter(
+        "raft_snapshot_taken", "Checkpoints taken to send as snapshots.", of.snapshotsTaken);
+    page.counter("raft_snapshot_failed", "Snapshots that could not be sent.", of.snapshotsFailed);
+    page.gauge(
+        "raft_waits_for_room",
+        "Whether committed entries wait for disk space.",
+        of.waitsForSpace.get());
+    page.timer("raft_commit", "From proposing an entry to its commit.", of.commit);
+    page.timer("raft_apply", "One page of entries applied to the state machine.", of.apply);
+    page.timer(
+        "raft_snapshot_checkpoint",
+        "One checkpoint of the state machine taken for a snapshot.",
+        of.checkpoint);
+    page.timer(
+        "raft_snapshot_install", "One snapshot installed into the state machine.", of.install);
+    page.timer("raft_state_flush", "One flush of the state machine before a compaction.", of.flush);
+    if (machines.current(id) instanceof MvccStateMachine mvcc) {
+      page.gauge(
+          "mvcc_revision",
+          "The newest revision of a group of the kind mvcc.",
+          mvcc.stats().revision());
+      page.gauge(
+          "mvcc_compacted_revision",
+          "The oldest revision that can be read from a group of the kind mvcc.",
+          mvcc.stats().compactRevision());
+    }
+  }
+}

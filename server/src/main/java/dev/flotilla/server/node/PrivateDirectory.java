@@ -1,0 +1,44 @@
+package dev.flotilla.server.node;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+
+/**
+ * Owner-only directories for data, logs and dumps, which contain stored values. Files inside need
+ * no further protection.
+ */
+public final class PrivateDirectory {
+  private static final FileAttribute<Set<PosixFilePermission>> OWNER_ONLY =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+
+  private PrivateDirectory() {}
+
+  /** Creates the missing folders of the path; existing ones stay as they are. */
+  public static Path create(Path directory) throws IOException {
+    return isPosix(directory)
+        ? Files.createDirectories(directory, OWNER_ONLY)
+        : Files.createDirectories(directory);
+  }
+
+  /** Whether every user of the machine can enter the directory. */
+  public static boolean isOpenToAll(Path directory) throws IOException {
+    if (!isPosix(directory)) {
+      return false;
+    }
+    for (Path at = directory.toRealPath(); at != null; at = at.getParent()) {
+      if (!Files.getPosixFilePermissions(at).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isPosix(Path path) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+  }
+}

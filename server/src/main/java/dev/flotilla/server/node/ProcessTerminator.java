@@ -1,0 +1,38 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.raft.FatalHandler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends a process whose node cannot continue, immediately and without cleaning up. After a failed
+ * fsync, the process no longer knows what is on its disk and must not write anything (H32).
+ *
+ * <p>Several nodes in one JVM all end together: continuing with fewer nodes would hide the failure.
+ */
+public final class ProcessTerminator implements FatalHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(ProcessTerminator.class);
+
+  private final String what;
+
+  /**
+   * @param what the name of the node or cluster, for the error message
+   */
+  public ProcessTerminator(String what) {
+    this.what = what;
+  }
+
+  @Override
+  public void fatal(int exitCode, String reason, Throwable cause) {
+    try {
+      LOG.error("event=fatal exit={} reason=\"{}\"", exitCode, reason, cause);
+      System.err.println("error: " + reason);
+      System.err.println(
+          "       " + what + " ends with exit code " + exitCode + "; the log has the details.");
+      System.err.flush();
+      LogFiles.stop();
+    } finally {
+      Runtime.getRuntime().halt(exitCode);
+    }
+  }
+}

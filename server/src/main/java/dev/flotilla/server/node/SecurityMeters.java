@@ -1,0 +1,39 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.tls.Credentials;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gauges for insecure mode and certificate expiry.
+ *
+ * @param credentials null = no TLS
+ */
+record SecurityMeters(ClusterConfig config, @Nullable Credentials credentials)
+    implements MeterBinder {
+  @Override
+  public void bindTo(MeterRegistry registry) {
+    double insecure = config.isInsecure() ? 1 : 0;
+    Gauge.builder("flotilla_insecure", () -> insecure)
+        .description("Whether everybody is served who reaches the process, because of --insecure.")
+        .register(registry);
+    Credentials used = credentials;
+    if (used != null) {
+      Gauge.builder(
+              "flotilla_certificate_expiry_timestamp_seconds",
+              () -> used.expires().getEpochSecond())
+          .description("When the process's certificate expires, in seconds since 1970.")
+          .register(registry);
+      Gauge.builder(
+              "flotilla_authority_expiry_timestamp_seconds",
+              () -> used.authoritiesExpire().getEpochSecond())
+          .description(
+              "When the last of the trusted certificate authorities expires, in seconds since"
+                  + " 1970.")
+          .register(registry);
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.kv.KvOptions;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.RocksDbEngine;
+import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Tuning;
+import dev.flotilla.mvcc.MvccSettings;
+import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.mvcc.v1.Settings;
+import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.fsm.StateMachine;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Opens the state machines of a node's groups, on RocksDB, in the node's folder. */
+final class StateMachines {
+  /**
+   * {@code meta} compacts its history automatically, because its readers need only recent
+   * revisions. The operation limit is high, because one transaction writes all groups.
+   */
+  private static final MvccSettings META =
+      MvccSettings.of(
+          Settings.newBuilder().setKeepRevisions(10_000).setMaxOperations(10_000).build());
+
+  private final SlotTable slots;
+  private final KvSettings settings;
+  private final NodeResources shared;
+  private final NioDisk disk;
+
+  /** The current state machine of each group. Opening one again replaces it. */
+  private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
+
+  StateMachines(ClusterConfig config, NodeResources shared, NioDisk disk) {
+    this.slots = RingSlots.genesis(config);
+    this.settings = settings(config.tuning());
+    this.shared = shared;
+    this.disk = disk;
+  }
+
+  ReplicaSpec.StateMachineFactory of(ClusterConfig.Group group) {
+    return directory -> {
+      StateMachine machine =
+          switch (group.kind()) {
+            // A new group starts with the slots that the hash ring gives it.
+            case KV ->
+                new KvStateMachine(
+                    engine(group, directory, KvStateMachine.SCANNED_PREFIX),
+                    new KvOptions(slots.epoch(), slots.ranges(group.id()), settings),
+                    shared.cacheBytes(group));
+            case MVCC ->
+                new MvccStateMachine(
+                    engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
+                    group.isMeta() ? META : MvccSettings.DEFAULT);
+          };
+      open.put(group.id(), machine);
+      return machine;
+    };
+  }
+
+  private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
+    return new WriteBackEngine(
+        new RocksDbEngine(disk.root(), directory, shared.engines()),
+        shared.flushes(),
+        shared.cacheBytes(group),
+        scannedPrefix);
+  }
+
+  /** A group's state machine, for its statistics; null before it is opened. */
+  @Nullable StateMachine current(int group) {
+    return open.get(group);
+  }
+
+  /**
+   * The state machine's size limits, fixed at bootstrap. A configured limit below the default is
+   * enforced only by the balancer, so that it can be raised later.
+   */
+  private static KvSettings settings(Tuning tuning) {
+    KvSettings base = KvSettings.DEFAULT;
+    return new KvSettings(
+        Math.max(base.maxKeyBytes(), (int) tuning.limits().keyBytes()),
+        Math.max(base.maxValueBytes(), (int) tuning.limits().valueBytes()),
+        base.sessionWindow(),
+        base.sessionTtlMillis(),
+        base.sessionRetiredMillis());
+  }
+}

@@ -1,0 +1,60 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.PeerProgress;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import io.prometheus.metrics.core.metrics.Info;
+
+/** The metrics that come from a node's status, and are therefore all of one moment. */
+final class StatusMeters {
+  private StatusMeters() {}
+
+  static String scrape(NodeStatus status) {
+    MetricsPage page = MetricsPage.of(status.getName());
+    // Micrometer strips the suffix _info from its gauges; a native Prometheus metric keeps it.
+    Info.builder()
+        .name("flotilla_build_info")
+        .help("The running version.")
+        .labelNames("node", "version")
+        .register(page.registry().getPrometheusRegistry())
+        .setLabelValues(status.getName(), status.getVersion());
+    double uptime = status.getUptimeMillis() / 1e3;
+    page.gauge("node_uptime_seconds", "Time since the node started.", uptime);
+    page.gauge("wal_size_bytes", "The log's size on disk.", status.getWalBytes());
+    page.counter("wal_fsyncs", "Fsyncs of the log.", status.getFsyncs());
+    status.getReplicasList().forEach(of -> replica(page.with("group", of.getGroupName()), of));
+    return page.text();
+  }
+
+  private static void replica(MetricsPage page, ReplicaStatus of) {
+    page.gauge("raft_has_leader", "Whether the replica knows a leader.", of.getLeader() != 0);
+    page.gauge("raft_is_leader", "Whether the replica leads.", of.getRole() == Role.ROLE_LEADER);
+    page.gauge(
+        "raft_failed", "Whether the replica stopped itself.", of.getRole() == Role.ROLE_FAILED);
+    page.gauge("raft_term", "The replica's term.", of.getTerm());
+    page.gauge("raft_commit_index", "Last index known committed.", of.getCommitIndex());
+    page.gauge("raft_applied_index", "Last index applied.", of.getAppliedIndex());
+    page.gauge("raft_first_index", "First index still in the log.", of.getFirstIndex());
+    page.gauge("raft_last_index", "Last index in the log.", of.getLastIndex());
+    page.gauge("raft_voters", "Voters of the membership it knows.", of.getVotersCount());
+    page.gauge("raft_learners", "Learners of the membership it knows.", of.getLearnersCount());
+    page.counter("raft_elections", "Campaigns this replica started.", of.getElections());
+    page.counter("raft_leader_changes", "Changes of leader seen.", of.getLeaderChanges());
+    page.counter("raft_snapshot_sent", "Snapshots sent.", of.getSnapshotsSent());
+    page.counter("raft_snapshot_installed", "Snapshots installed.", of.getSnapshotsInstalled());
+    page.counter("raft_compactions", "Compactions of the log.", of.getCompactions());
+    page.gauge("kv_keys", "Keys stored; expired ones count until they are swept.", of.getKeys());
+    page.gauge(
+        "kv_bytes",
+        "Bytes of all keys and values stored, without history and overhead.",
+        of.getStateBytes());
+    for (PeerProgress progress : of.getPeersList()) {
+      MetricsPage peer = page.with("peer", "n" + progress.getNode());
+      long lag = Math.max(0, of.getLastIndex() - progress.getMatchIndex());
+      double silence = progress.getSinceContactMillis() / 1e3;
+      peer.gauge("raft_peer_lag_entries", "Entries the peer has still to acknowledge.", lag);
+      peer.gauge("raft_peer_last_contact_seconds", "Time since the peer was last heard.", silence);
+    }
+  }
+}
