@@ -24,7 +24,7 @@ final class ClientMeters implements RouterEvents {
   private final Map<RetryReason, Counter> retries = new EnumMap<>(RetryReason.class);
 
   ClientMeters(MeterRegistry registry) {
-    for (KvRequest.Op op : KvRequest.Op.values()) {
+    for (KvRequest.Op op : KvRequest.Op.measured()) {
       Map<OutcomeCode, Timer> timers = new EnumMap<>(OutcomeCode.class);
       for (OutcomeCode outcome : OutcomeCode.values()) {
         timers.put(

@@ -4,7 +4,7 @@ import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.discovery.Discovery;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.meta.MetaFollower;
 import dev.flotilla.client.meta.MetaLayout;
@@ -29,7 +29,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,11 +61,6 @@ final class ClientRuntime implements AutoCloseable {
   private final Optional<MetaFollower> layout;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
-  /** The groups with an ordered keyspace, ascending by id. */
-  private final List<GroupView> keyspaces;
-
-  private final List<Integer> shards;
-
   private volatile boolean closed;
 
   private record Pending(boolean command, Consumer<KvAnswer.Failed> answer) {
@@ -87,8 +81,7 @@ final class ClientRuntime implements AutoCloseable {
     RouterEnvironment environment = environment(timer);
     this.router =
         new Router(
-            layout.slots(),
-            layout.groups(),
+            layout,
             connections,
             environment,
             RouterOptions.defaults().withDefaultTimeout(FlotillaClientBuilder.MAX_TIMEOUT),
@@ -97,16 +90,6 @@ final class ClientRuntime implements AutoCloseable {
                 : RouterEvents.NONE);
     this.walk = new MergingScan(router, System::nanoTime);
     this.values = new ValueReader(router, System::nanoTime);
-    this.keyspaces =
-        layout.groups().stream()
-            .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
-            .sorted(Comparator.comparingInt(GroupView::id))
-            .toList();
-    this.shards =
-        layout.groups().stream()
-            .filter(group -> group.kind() == GroupKind.KV)
-            .map(GroupView::id)
-            .toList();
     router.warmUp();
     this.layout = MetaLayout.follow(router, environment);
   }
@@ -212,8 +195,9 @@ final class ClientRuntime implements AutoCloseable {
    * @throws NotAppliedException when the cluster has none
    */
   int keyspace(@Nullable String name) {
-    for (GroupView group : keyspaces) {
-      if (name == null || group.name().equals(name)) {
+    for (GroupView group : router.layout().groups()) {
+      boolean keyspace = group.kind() == GroupKind.MVCC && !group.isMeta();
+      if (keyspace && (name == null || group.name().equals(name))) {
         return group.id();
       }
     }
@@ -240,7 +224,7 @@ final class ClientRuntime implements AutoCloseable {
 
   /** The groups of the sharded store. */
   List<Integer> shards() {
-    return shards;
+    return router.layout().kvGroups();
   }
 
   void after(long delayNanos, Runnable task) {

@@ -90,7 +90,11 @@ final class ClientArchitectureTest {
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
-            "java..", "org.jspecify..", "dev.flotilla.slot..", "dev.flotilla.client.ring..")
+            "java..",
+            "org.jspecify..",
+            "dev.flotilla.slot..",
+            "dev.flotilla.proto.client..",
+            "dev.flotilla.client.ring..")
         .check(CLASSES);
   }
 

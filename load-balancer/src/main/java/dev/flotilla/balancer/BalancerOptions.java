@@ -5,7 +5,7 @@ import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;
 import io.micrometer.core.instrument.binder.MeterBinder;

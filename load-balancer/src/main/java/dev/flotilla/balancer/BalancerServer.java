@@ -22,7 +22,7 @@ import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.GroupView;
@@ -107,8 +107,7 @@ public final class BalancerServer implements AutoCloseable {
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     Router router =
         new Router(
-            cluster.slots(),
-            cluster.groups(),
+            cluster,
             connections,
             environment,
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),

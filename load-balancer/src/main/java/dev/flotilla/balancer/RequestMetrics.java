@@ -37,7 +37,7 @@ public final class RequestMetrics implements RouterEvents {
     groupNames.forEach((id, name) -> groups.put(id, new GroupMeters(registry, name)));
     durations =
         each(
-            Op.values(),
+            Op.measured(),
             op ->
                 Timer.builder("flotilla_balancer_request_duration")
                     .description(
@@ -70,7 +70,7 @@ public final class RequestMetrics implements RouterEvents {
       this.registry = registry;
       this.group = group;
       requests =
-          each(Op.values(), op -> each(OutcomeCode.values(), outcome -> requests(op, outcome)));
+          each(Op.measured(), op -> each(OutcomeCode.values(), outcome -> requests(op, outcome)));
       retries =
           each(
               RetryReason.values(),

@@ -10,7 +10,7 @@ import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.HttpOptions;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;

@@ -3,12 +3,12 @@ package dev.flotilla.bench.protocol;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.routing.Layout;
 import com.google.protobuf.ByteString;
 import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.driver.OperationFailure;
 import dev.flotilla.bench.driver.OperationFailure.Effect;
-import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvAnswer;
@@ -102,7 +102,7 @@ class NativeClientTest {
       }
 
       @Override
-      public SlotTable slots() {
+      public Layout layout() {
         throw new UnsupportedOperationException();
       }
     };

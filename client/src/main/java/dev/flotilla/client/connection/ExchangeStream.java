@@ -1,5 +1,6 @@
 package dev.flotilla.client.connection;
 
+import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClientGrpc;
@@ -52,8 +53,15 @@ final class ExchangeStream {
     this.channel = network.channelBuilder(address, loop).build();
   }
 
-  void start() {
-    ClientGrpc.newStub(channel).withOnReadyThreshold(READY_BYTES).exchange(new Callbacks());
+  /**
+   * @param control whether to call the service {@code Control} instead of {@code Client}
+   */
+  void start(boolean control) {
+    if (control) {
+      ControlGrpc.newStub(channel).withOnReadyThreshold(READY_BYTES).exchange(new Callbacks());
+    } else {
+      ClientGrpc.newStub(channel).withOnReadyThreshold(READY_BYTES).exchange(new Callbacks());
+    }
   }
 
   boolean isReady() {

@@ -2,6 +2,7 @@ package dev.flotilla.client.connection;
 
 import static dev.flotilla.client.connection.PendingRequest.notApplied;
 
+import dev.flotilla.proto.level.Levels;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.net.Backoff;
@@ -60,13 +61,15 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
    * @param maxBackoffMillis longest pause between two attempts to connect
    * @param maxUnanswered requests sent and not answered; more wait here
    * @param idleMillis the connection closes after this long without a request; 0 = never
+   * @param control whether to call the service {@code Control}, which needs the role of a node
    */
   public record Options(
       String clusterId,
       int maxRequestBytes,
       int maxBackoffMillis,
       int maxUnanswered,
-      int idleMillis) {
+      int idleMillis,
+      boolean control) {
 
     public Options {
       if (maxBackoffMillis < 1 || maxUnanswered < 1 || idleMillis < 0) {
@@ -77,14 +80,35 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       }
     }
 
+    /** Options for the service {@code Client}. */
+    public Options(
+        String clusterId,
+        int maxRequestBytes,
+        int maxBackoffMillis,
+        int maxUnanswered,
+        int idleMillis) {
+      this(clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, false);
+    }
+
     public static Options of(String clusterId) {
       return new Options(clusterId, 4 << 20, 200, Integer.MAX_VALUE, 0);
+    }
+
+    /** Options for the control plane, whose commands a node proposes as its own. */
+    public Options forControl() {
+      return new Options(
+          clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, true);
     }
 
     /** Options for large responses. Few are in flight at a time, to limit the node's memory use. */
     Options forLargeAnswers() {
       return new Options(
-          clusterId, maxRequestBytes, maxBackoffMillis, MAX_LARGE_ANSWERS, LARGE_IDLE_MILLIS);
+          clusterId,
+          maxRequestBytes,
+          maxBackoffMillis,
+          MAX_LARGE_ANSWERS,
+          LARGE_IDLE_MILLIS,
+          control);
     }
   }
 
@@ -266,14 +290,14 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     clusterIdSent = false;
     ExchangeStream dialed = new ExchangeStream(network, address, loop, streamListener);
     stream = dialed;
-    dialed.start();
+    dialed.start(options.control);
     return true;
   }
 
   private RequestBatch nextBatch() {
     RequestBatch.Builder batch = RequestBatch.newBuilder();
     if (!clusterIdSent) {
-      batch.setClusterId(options.clusterId);
+      batch.setClusterId(options.clusterId).setLevel(Levels.NEWEST);
     }
     long now = System.nanoTime();
     long bytes = 0;

@@ -1,5 +1,6 @@
 package dev.flotilla.client.discovery;
 
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.time.Duration;

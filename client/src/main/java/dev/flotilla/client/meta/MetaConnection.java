@@ -3,7 +3,7 @@ package dev.flotilla.client.meta;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
@@ -19,7 +19,6 @@ public final class MetaConnection implements AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("meta-timer");
   private final GrpcConnections connections;
   private final MetaStore store;
-  private final String clusterId;
   private final Router router;
   private final MetaFollower follower;
 
@@ -27,25 +26,23 @@ public final class MetaConnection implements AutoCloseable {
    * @param first the layout of the cluster file, with the group {@code meta}
    */
   public MetaConnection(Layout first, Network network) {
-    clusterId = first.clusterId();
-    connections = new GrpcConnections(Map.of(), NodeClient.Options.of(clusterId), network);
+    connections = new GrpcConnections(Map.of(), NodeClient.Options.of(first.clusterId()), network);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     router =
-        new Router(
-            first.slots(),
-            first.groups(),
-            connections,
-            environment,
-            RouterOptions.defaults(),
-            RouterEvents.NONE);
+        new Router(first, connections, environment, RouterOptions.defaults(), RouterEvents.NONE);
     store = MetaStore.of(first.groups(), router, environment).orElseThrow();
     follower = MetaLayout.follow(router, environment).orElseThrow();
   }
 
   /** The newest known layout. Still available while {@code meta} is down. */
   public Layout layout() {
-    return new Layout(clusterId, router.slots(), router.groups());
+    return router.layout();
+  }
+
+  /** Follows the layout, and sends requests to any group as a client. */
+  public Router router() {
+    return router;
   }
 
   public MetaStore store() {

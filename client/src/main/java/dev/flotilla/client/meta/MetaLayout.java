@@ -1,8 +1,12 @@
 package dev.flotilla.client.meta;
 
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.level.Levels;
+import org.jspecify.annotations.Nullable;
+import java.util.List;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -19,11 +23,14 @@ import java.util.concurrent.CompletableFuture;
  * <ul>
  *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and its epoch.
  *   <li>{@code layout/groups/ID}: a {@code GroupLayout}. The group's leader updates its members.
+ *       The key exists as long as the group does.
+ *   <li>{@code layout/level}: a {@code ClusterLevel}. Absent in a cluster of release 0.1.
  * </ul>
  */
 public final class MetaLayout {
   private static final String PREFIX = "layout/";
   private static final String SLOTS = PREFIX + "slots";
+  private static final String LEVEL = PREFIX + "level";
   private static final String GROUPS = PREFIX + "groups/";
 
   private MetaLayout() {}
@@ -34,7 +41,7 @@ public final class MetaLayout {
     MetaTransaction begin =
         new MetaTransaction()
             .ifRevision(SLOTS, 0)
-            .put(SLOTS, all.toBuilder().clearGroups().build().toByteString());
+            .put(SLOTS, all.toBuilder().clearGroups().clearLevel().build().toByteString());
     all.getGroupsList().forEach(group -> begin.put(GROUPS + group.getId(), group.toByteString()));
     return begin;
   }
@@ -73,28 +80,57 @@ public final class MetaLayout {
   }
 
   /**
-   * Keeps a router's slots and members up to date until the follower is closed. The router keeps
-   * its last layout while {@code meta} is unavailable.
+   * Keeps a router's layout up to date until the follower is closed. The router keeps its last
+   * layout while {@code meta} is unavailable.
    *
    * @return empty when the cluster has no group {@code meta}
    */
   public static Optional<MetaFollower> follow(Router router, RouterEnvironment environment) {
     return MetaStore.of(router.groups(), router, environment)
-        .map(meta -> meta.follow(PREFIX, copy -> apply(copy, router)));
+        .map(meta -> meta.follow(PREFIX, new Learner(router)::learn));
   }
 
-  private static void apply(MetaCopy copy, Router router) {
-    copy.entries()
-        .forEach((key, entry) -> {
-          // In key order, so the router knows the groups' members before their slots.
-          if (key.startsWith(GROUPS)) {
-            GroupLayout group = parse(GroupLayout.parser(), key, entry);
-            router.learn(group.getId(), group.getMembers());
-          } else if (key.equals(SLOTS)) {
-            ClusterLayout layout = parse(ClusterLayout.parser(), key, entry);
-            router.learn(SlotTable.ofOwners(layout.getSlotOwnersList(), layout.getEpoch()));
-          }
-        });
+  /** Passes copies of the layout's keys on to a router. */
+  private static final class Learner {
+    private final Router router;
+
+    /** The table is large and changes less often than the keys beside it, so it is parsed once. */
+    private @Nullable SlotTable slots;
+
+    private long slotsRevision;
+
+    Learner(Router router) {
+      this.router = router;
+    }
+
+    void learn(MetaCopy copy) {
+      MetaCopy.Entry table = copy.entries().get(SLOTS);
+      if (table == null) {
+        return; // the cluster is not initialised yet
+      }
+      if (slots == null || table.revision() != slotsRevision) {
+        slots = SlotTable.of(parse(ClusterLayout.parser(), SLOTS, table));
+        slotsRevision = table.revision();
+      }
+      List<GroupLayout> groups =
+          copy.entries().entrySet().stream()
+              .filter(entry -> entry.getKey().startsWith(GROUPS))
+              .map(entry -> parse(GroupLayout.parser(), entry.getKey(), entry.getValue()))
+              .toList();
+      MetaCopy.Entry stored = copy.entries().get(LEVEL);
+      ClusterLevel level =
+          stored == null
+              ? ClusterLevel.getDefaultInstance()
+              : parse(ClusterLevel.parser(), LEVEL, stored);
+      router.learn(
+          new Layout(
+              router.layout().clusterId(),
+              slots,
+              groups.stream().map(Layout::view).toList(),
+              Math.max(Levels.V0_1, level.getLevel()),
+              level.getMovesAllowed()));
+      groups.forEach(group -> router.learn(group.getId(), group.getMembers()));
+    }
   }
 
   private static <M> M parse(Parser<M> parser, String key, MetaCopy.Entry entry) {

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
  * delayed duplicates.
  *
  * <p>Each group has its own session, because the lowest number waits for the slowest command: a
- * group without a leader must not delay the clean-up in others.
+ * group without a leader must not delay the clean-up in others. A command whose slot moves stays in
+ * the session that numbered it. The slot's records of that session move with the slot, so the new
+ * owner recognises a retry, and the lowest number does not pass the command meanwhile.
  */
 public final class ClientSession {
   private final long clientHigh;

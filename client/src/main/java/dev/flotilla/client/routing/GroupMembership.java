@@ -30,7 +30,7 @@ final class GroupMembership {
 
   private static final Pattern ADDRESS = Pattern.compile("\\S{1,255}:[1-9][0-9]{0,4}");
 
-  private final List<Member> configured;
+  private volatile List<Member> configured;
   private final Runnable onChange;
   private volatile State state;
 
@@ -49,8 +49,22 @@ final class GroupMembership {
     this.state = new State(this.configured, 0, -1, null);
   }
 
-  List<Member> configured() {
-    return configured;
+  /** Of a group that was created after the configuration was read. Its addresses may change. */
+  static GroupMembership reported(List<Member> first, Runnable onChange) {
+    GroupMembership membership = new GroupMembership(first, onChange);
+    membership.configured = List.of();
+    return membership;
+  }
+
+  /**
+   * Starts again from a new configuration, unless its members and addresses are all known. Does not
+   * call {@code onChange}.
+   */
+  synchronized void reconfigure(List<Member> members) {
+    if (!allKnown().containsAll(members)) {
+      configured = List.copyOf(members);
+      state = new State(configured, 0, -1, null);
+    }
   }
 
   /** The members and the hinted leader, ascending by id. */

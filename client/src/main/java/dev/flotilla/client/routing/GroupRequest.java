@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing;
 
+import dev.flotilla.client.ring.SlotTable;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.proto.client.v1.Reply;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param <A> the answer type, which includes {@link KvAnswer.Failed}
  */
 interface GroupRequest<A extends GroupAnswer> {
+  /** The group that serves the request under this table. */
+  int group(SlotTable slots);
+
   KvRequest.Op op();
 
   default boolean command() {

@@ -1,5 +1,7 @@
 package dev.flotilla.client.routing;
 
+import org.jspecify.annotations.Nullable;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,15 +32,15 @@ final class GroupRoute {
 
   GroupRoute(
       GroupView group,
+      GroupMembership members,
       LeaderCache leaders,
       NodeConnections nodes,
       RouterEnvironment environment,
-      RouterOptions options,
-      Runnable onMembersChanged) {
+      RouterOptions options) {
     id = group.id();
     name = group.name();
     kind = group.kind();
-    members = new GroupMembership(group.members(), onMembersChanged);
+    this.members = members;
     session = new ClientSession(environment.random(), SESSION_WINDOW);
     breaker = new GroupBreaker(name, environment.ticker());
     retries = new RetryPolicy(options, environment);
@@ -54,14 +56,31 @@ final class GroupRoute {
     return all.get(Math.floorMod(staleTurn.getAndIncrement(), all.size())).node();
   }
 
-  /** Counts a request; false = too many in flight, by number or bytes. */
-  boolean enter(int bytes) {
+  record Refusal(FailureCode code, String message) {}
+
+  /**
+   * Counts a request as in flight, unless it is refused. At its end, report to the breaker and call
+   * {@link #leave}, or call {@link #withdraw}.
+   */
+  @Nullable Refusal admit(int bytes) {
     int requests = inFlight.incrementAndGet();
     if (inFlightBytes.addAndGet(bytes) > MAX_IN_FLIGHT_BYTES || requests > maxInFlight) {
       leave(bytes);
-      return false;
+      return new Refusal(FailureCode.OVERLOADED, "too many requests to the group are in flight");
     }
-    return true;
+    if (!breaker.permits()) {
+      leave(bytes);
+      return new Refusal(
+          FailureCode.NO_LEADER,
+          "the group has not answered recently; its circuit breaker is open");
+    }
+    return null;
+  }
+
+  /** Ends a request that says nothing about the group's health. */
+  void withdraw(int bytes) {
+    breaker.inconclusive();
+    leave(bytes);
   }
 
   void leave(int bytes) {

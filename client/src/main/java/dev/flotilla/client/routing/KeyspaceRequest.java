@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing;
 
+import dev.flotilla.client.ring.SlotTable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
@@ -13,6 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A request to a group with one ordered keyspace. */
 record KeyspaceRequest(MvccRequest request) implements GroupRequest<MvccAnswer> {
+  @Override
+  public int group(SlotTable slots) {
+    return request.group();
+  }
+
   @Override
   public Op op() {
     return switch (request) {

@@ -109,7 +109,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param message one sentence
    */
   record Failed(int group, long term, FailureCode code, OutcomeCode outcome, String message)
-      implements KvAnswer, MvccAnswer {
+      implements KvAnswer, MvccAnswer, RawAnswer {
     static Failed notApplied(int group, long term, FailureCode code, String message) {
       return new Failed(group, term, code, OutcomeCode.NOT_APPLIED, message);
     }
@@ -157,6 +157,8 @@ public sealed interface KvAnswer extends GroupAnswer {
     TIMEOUT(true),
     /** The group does not own the slot, also after retries. */
     WRONG_SHARD(true),
+    /** The slot was still on its way to another group at the deadline. */
+    SLOT_MOVING(true),
     /** The state machine no longer knows whether this (client, seq) took effect. */
     SESSION_EXPIRED(false),
     /** The group cannot serve the request now; the message gives the reason. */

@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing;
 
+import java.util.EnumSet;
 import dev.flotilla.range.KeyInterval;
 import java.util.Locale;
 
@@ -28,13 +29,21 @@ public sealed interface KvRequest {
     MVCC_COMMAND(true),
     MVCC_QUERY(false),
     /** A long poll for changes. */
-    MVCC_WATCH(false);
+    MVCC_WATCH(false),
+    /** Sent only by the control plane, as is the next one. */
+    RAW_COMMAND(true),
+    RAW_QUERY(false);
 
     private final String text = name().toLowerCase(Locale.ROOT);
     private final boolean command;
 
     Op(boolean command) {
       this.command = command;
+    }
+
+    /** The operations that users' requests cause, which have metrics. */
+    public static Op[] measured() {
+      return EnumSet.complementOf(EnumSet.of(RAW_COMMAND, RAW_QUERY)).toArray(Op[]::new);
     }
 
     /** Whether it may change state. */

@@ -12,8 +12,13 @@ public interface KvService {
   /** Completes by the deadline or shortly after. */
   CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options);
 
-  /** The groups as currently known. Sends no requests. */
+  /** The newest known layout. Sends no requests. */
+  Layout layout();
+
+  /** The groups of the layout, with their leaders as far as they are known. */
   List<GroupView> groups();
 
-  SlotTable slots();
+  default SlotTable slots() {
+    return layout().slots();
+  }
 }

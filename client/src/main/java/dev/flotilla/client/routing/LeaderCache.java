@@ -18,12 +18,15 @@ import org.jspecify.annotations.Nullable;
 final class LeaderCache {
   private static final int NO_LEADER = 0;
 
+  /** Far more than a cluster has. The entries of removed groups are evicted beyond it. */
+  private static final int MAX_GROUPS = 1 << 15;
+
   private final Cache<Integer, Leader> leaders;
 
-  LeaderCache(int maxGroups) {
+  LeaderCache() {
     // Maintenance runs on the calling thread instead of Caffeine's pool, so that simulations stay
     // deterministic.
-    leaders = Caffeine.newBuilder().maximumSize(maxGroups).executor(Runnable::run).build();
+    leaders = Caffeine.newBuilder().maximumSize(MAX_GROUPS).executor(Runnable::run).build();
   }
 
   @Nullable Leader get(int group) {

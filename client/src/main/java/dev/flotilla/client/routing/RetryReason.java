@@ -10,7 +10,8 @@ public enum RetryReason {
   /** The node does not host the group, or its replica has failed. Another member may lead soon. */
   REPLICA_UNFIT(FailureCode.NO_LEADER, "the replica is missing or has failed"),
   OVERLOADED(FailureCode.OVERLOADED, "the group is overloaded"),
-  WRONG_SHARD(FailureCode.WRONG_SHARD, "the group does not own the key's slot");
+  WRONG_SHARD(FailureCode.WRONG_SHARD, "the group does not own the key's slot"),
+  SLOT_MOVING(FailureCode.SLOT_MOVING, "the key's slot is moving to another group");
 
   private final FailureCode code;
   private final String message;

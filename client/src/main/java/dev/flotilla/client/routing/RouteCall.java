@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * when some attempt is unknown and none is applied; a later "not applied" is valid for its own
  * attempt only. Reads are never unknown.
  *
+ * <p>A request follows its slot to another group with the same bytes, and so with the same (client,
+ * seq). The slot's sessions move with it, so the rule above holds across groups. Waiting for a move
+ * costs no retries and does not count against a circuit breaker.
+ *
  * <p>Each event (reply, timer, leader found) belongs to a step. The first event to end a step
  * continues the request; others of that step are ignored. The monitor guards the fields and is
  * never held during calls to other objects.
@@ -43,16 +47,25 @@ final class RouteCall<A extends GroupAnswer> {
   /** Replaces both intervals above for a long poll, which is expected to wait. */
   private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
 
+  /** Limits of the pause between two attempts while a slot moves. */
+  private static final long MIN_MOVE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  private static final long MAX_MOVE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
   private final Router router;
-  private final GroupRoute group;
   private final GroupRequest<A> request;
   private final ByteString body;
-  private final RetryPolicy retries;
-  private final boolean ownIdentity;
+
+  /** The session that numbered the command; null = the caller did, or it is a query. */
+  private final @Nullable ClientSession session;
+
   private final long ownSeq;
   private final long startNanos;
   private final long deadlineNanos;
   private final CompletableFuture<A> answer = new CompletableFuture<>();
+
+  /** The group that counts this request. Written under the monitor, and never once it is done. */
+  private volatile GroupRoute group;
 
   // Guarded by this.
   private int step;
@@ -82,8 +95,7 @@ final class RouteCall<A extends GroupAnswer> {
     this.group = group;
     this.request = request;
     this.body = request.encode(identity);
-    this.retries = request.largeAnswer() ? group.largeRetries : group.retries;
-    this.ownIdentity = own;
+    this.session = own ? group.session : null;
     this.ownSeq = own && identity != null ? identity.seq() : 0;
     this.startNanos = router.now();
     this.deadlineNanos = startNanos + timeoutNanos;
@@ -93,23 +105,71 @@ final class RouteCall<A extends GroupAnswer> {
    * Sends the request. The future completes by the deadline or shortly after, never exceptionally.
    */
   CompletableFuture<A> start() {
-    retries.deposit();
+    retries().deposit();
     armTimer(checkDelayNanos(SUSPECT_AFTER));
     proceed(0, true);
     return answer;
   }
 
+  private RetryPolicy retries() {
+    return request.largeAnswer() ? group.largeRetries : group.retries;
+  }
+
+  // ---- choosing a group ----
+
+  /** Whether the layout sends the request to another group now, or to none. */
+  private boolean hasMoved() {
+    return router.table.route(request) != group;
+  }
+
+  /**
+   * Changes to the group that serves the request now, if that is another one.
+   *
+   * @return false when the request cannot go on from this step
+   */
+  private boolean followSlot(int atStep) {
+    GroupRoute from = group;
+    GroupRoute to = router.table.route(request);
+    if (to == from) {
+      return true;
+    }
+    if (to == null) {
+      fail(atStep, FailureCode.UNAVAILABLE, "the group was removed");
+      return false;
+    }
+    GroupRoute.Refusal refusal = to.admit(request.bytes());
+    if (refusal != null) {
+      fail(atStep, refusal.code(), refusal.message());
+      return false;
+    }
+    boolean current;
+    synchronized (this) {
+      current = !done && step == atStep;
+      if (current) {
+        group = to;
+        lastTerm = -1;
+        attempts = null;
+      }
+    }
+    (current ? from : to).withdraw(request.bytes());
+    return current;
+  }
+
   // ---- choosing a node ----
 
   private void proceed(int atStep, boolean first) {
+    if (!first && !followSlot(atStep)) {
+      return;
+    }
+    GroupRoute group = this.group;
     Leader leader = router.leaders.get(group.id);
     if (leader != null && group.members.has(leader.node())) {
       if (first) {
         router.events.leaderCacheHit(group.id);
       }
-      send(atStep, leader);
+      send(atStep, group, leader);
     } else if (isStaleRead()) {
-      send(atStep, new Leader(group.anyMember(), 0));
+      send(atStep, group, new Leader(group.anyMember(), 0));
     } else {
       if (first) {
         router.events.leaderCacheMiss(group.id);
@@ -132,7 +192,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- sending ----
 
-  private void send(int atStep, Leader leader) {
+  private void send(int atStep, GroupRoute group, Leader leader) {
     long leftNanos = deadlineNanos - router.now();
     if (leftNanos <= 0) {
       expire();
@@ -144,7 +204,7 @@ final class RouteCall<A extends GroupAnswer> {
     synchronized (this) {
       repeat = lastTerm >= 0 && leader.term() <= lastTerm;
     }
-    if (repeat && !retries.spend()) {
+    if (repeat && !retries().spend()) {
       giveUp(atStep);
       return;
     }
@@ -163,7 +223,7 @@ final class RouteCall<A extends GroupAnswer> {
         request.largeAnswer()
             ? router.nodes.forLargeAnswers(leader.node())
             : router.nodes.to(leader.node());
-    Consumer<Reply> onReply = reply -> onReply(sent, leader, reply);
+    Consumer<Reply> onReply = reply -> onReply(sent, group, leader, reply);
     if (request.command()) {
       channel.command(group.id, body, timeoutMillis, onReply);
     } else {
@@ -179,26 +239,25 @@ final class RouteCall<A extends GroupAnswer> {
     };
   }
 
-  private void onReply(int sent, Leader from, Reply reply) {
+  private void onReply(int sent, GroupRoute group, Leader from, Reply reply) {
     switch (reply.getOutcome()) {
-      case OUTCOME_APPLIED -> onApplied(sent, from, reply);
-      case OUTCOME_NOT_APPLIED -> onRefused(sent, from, reply);
-      default -> onUnknown(sent, from, reply);
+      case OUTCOME_APPLIED -> onApplied(sent, group, from, reply);
+      case OUTCOME_NOT_APPLIED -> onRefused(sent, group, from, reply);
+      default -> onUnknown(sent, group, from, reply);
     }
   }
 
-  private void onApplied(int sent, Leader from, Reply reply) {
+  private void onApplied(int sent, GroupRoute group, Leader from, Reply reply) {
     if (reply.getTerm() > from.term() && !isStaleRead()) {
       router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
     }
-    A result = decode(reply);
+    A result = decode(group, reply);
     if (result instanceof KvAnswer.Failed failed && failed.code() == FailureCode.WRONG_SHARD) {
       router.events.redirected(group.id);
-      retry(
-          sent,
-          false,
-          RetryReason.WRONG_SHARD,
-          "we route by epoch " + router.slots().epoch() + ", " + failed.message());
+      awaitMove(sent, RetryReason.WRONG_SHARD);
+    } else if (result instanceof KvAnswer.Failed failed
+        && failed.code() == FailureCode.SLOT_MOVING) {
+      awaitMove(sent, RetryReason.SLOT_MOVING);
     } else if (certainlyExpiredUnapplied(result)) {
       fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
     } else {
@@ -206,7 +265,7 @@ final class RouteCall<A extends GroupAnswer> {
     }
   }
 
-  private A decode(Reply reply) {
+  private A decode(GroupRoute group, Reply reply) {
     try {
       return request.decode(group.id, reply);
     } catch (IOException e) {
@@ -223,13 +282,13 @@ final class RouteCall<A extends GroupAnswer> {
    * no effect.
    */
   private synchronized boolean certainlyExpiredUnapplied(A answer) {
-    return ownIdentity
+    return session != null
         && !maybeApplied
         && answer instanceof KvAnswer.Failed failed
         && failed.code() == FailureCode.SESSION_EXPIRED;
   }
 
-  private void onRefused(int sent, Leader from, Reply reply) {
+  private void onRefused(int sent, GroupRoute group, Leader from, Reply reply) {
     switch (reply.getError()) {
       case ERROR_CODE_NOT_LEADER -> {
         router.events.redirected(group.id);
@@ -255,7 +314,7 @@ final class RouteCall<A extends GroupAnswer> {
     }
   }
 
-  private void onUnknown(int sent, Leader from, Reply reply) {
+  private void onUnknown(int sent, GroupRoute group, Leader from, Reply reply) {
     if (reply.getError() == ErrorCode.ERROR_CODE_TIMEOUT) {
       // The attempt had all the remaining time. A slow leader is still the leader, so it stays
       // cached.
@@ -267,6 +326,35 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   // ---- retrying ----
+
+  /** The group does not serve the slot. Tries until some group does, or until the deadline. */
+  private void awaitMove(int sent, RetryReason reason) {
+    int now;
+    synchronized (this) {
+      if (done || step != sent) {
+        return;
+      }
+      now = ++step;
+      inFlight = false;
+      target = null;
+      lastReason = reason;
+      lastDetail = "";
+      lastTerm = -1;
+    }
+    router.events.retried(group.id, reason);
+    if (hasMoved()) {
+      proceed(now, false);
+      return;
+    }
+    // In proportion to the wait so far: a short move adds little, and a stuck one causes little
+    // load.
+    long pauseNanos =
+        Math.clamp((router.now() - startNanos) / 8, MIN_MOVE_PAUSE_NANOS, MAX_MOVE_PAUSE_NANOS);
+    // An attempt just before the deadline would only turn a certain outcome into an unknown one.
+    if (deadlineNanos - router.now() > 2 * pauseNanos) {
+      router.timer.after(pauseNanos, () -> proceed(now, false));
+    }
+  }
 
   /**
    * @param unknown whether the failed attempt may still take effect
@@ -287,10 +375,15 @@ final class RouteCall<A extends GroupAnswer> {
       lastReason = reason;
       lastDetail = detail;
       if (attempts == null) {
-        attempts = retries.begin();
+        attempts = retries().begin();
       }
       counted = attempts;
       termTried = lastTerm;
+    }
+    if (hasMoved()) {
+      router.events.retried(group.id, reason);
+      proceed(now, false);
+      return;
     }
     long delayMillis = counted.onResult(reason);
     if (delayMillis == RetryPolicy.NONE_LEFT) {
@@ -335,17 +428,22 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     int suspected;
+    boolean waiting;
     boolean suspicious;
     synchronized (this) {
       if (done) {
         return;
       }
       suspected = step;
+      waiting = inFlight;
       suspicious = inFlight && target != null && target.term() > 0;
     }
     // Armed first, so that the deadline holds even if the search for a leader fails.
     armTimer(checkDelayNanos(suspicious ? SUSPECT_EVERY : SUSPECT_AFTER));
-    if (suspicious) {
+    if (waiting && hasMoved()) {
+      // The group may be gone, and then no leader of a newer term would ever end this attempt.
+      retry(suspected, true, RetryReason.WRONG_SHARD, "");
+    } else if (suspicious) {
       // The leader may be frozen, or partitioned from its group but not from this client. The
       // attempt is abandoned only if there is a leader of a newer term: a slow disk is no reason to
       // send everything twice.
@@ -425,7 +523,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void finish(FailureCode code, String message) {
     boolean unknown;
+    boolean moving;
     synchronized (this) {
+      moving = lastReason == RetryReason.SLOT_MOVING || lastReason == RetryReason.WRONG_SHARD;
       // Another attempt may have been sent since the caller checked.
       maybeApplied |= inFlight && request.command();
       unknown = maybeApplied;
@@ -441,7 +541,7 @@ final class RouteCall<A extends GroupAnswer> {
           default -> false;
         };
     // A large answer or a long poll may outlast its deadline in a healthy group.
-    if (noAnswer && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
+    if (noAnswer && !moving && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
       group.breaker.failed(took);
     } else {
       group.breaker.inconclusive();
@@ -479,8 +579,8 @@ final class RouteCall<A extends GroupAnswer> {
     try {
       router.events.finished(request.op(), result, tookNanos);
     } finally {
-      if (ownSeq > 0) {
-        group.session.end(ownSeq);
+      if (session != null) {
+        session.end(ownSeq);
       }
       group.leave(request.bytes());
       answer.complete(result);

@@ -1,29 +1,24 @@
 package dev.flotilla.client.routing;
 
+import java.util.function.Consumer;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Tick;
-import dev.flotilla.slot.Slots;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Sends each request to the leader of the group that owns its key's slot. */
-public final class Router implements KvService, MvccService {
-  private volatile SlotTable slots;
-  private final List<GroupRoute> routes;
-  private final Map<Integer, GroupRoute> routeById = new HashMap<>();
-  final LeaderCache leaders;
+/**
+ * Sends each request to the leader of the group that owns its key's slot. It is told of new layouts
+ * by {@link #learn(Layout)}, and requests in flight follow their slots.
+ */
+public final class Router implements KvService, MvccService, LiveLayout {
+  final RouteTable table;
+  final LeaderCache leaders = new LeaderCache();
   final NodeConnections nodes;
   final RouterEnvironment.Timer timer;
   final RouterEvents events;
@@ -31,9 +26,30 @@ public final class Router implements KvService, MvccService {
   private final long defaultTimeoutNanos;
 
   /**
-   * @throws IllegalArgumentException when the table assigns slots to a group that is not in {@code
-   *     groups}
+   * @param first its addresses take precedence over those that the cluster reports later
+   * @throws IllegalArgumentException when the table assigns slots to a group that is not in the
+   *     layout
    */
+  public Router(
+      Layout first,
+      NodeConnections nodes,
+      RouterEnvironment environment,
+      RouterOptions options,
+      RouterEvents events) {
+    this.nodes = nodes;
+    this.timer = environment.timer();
+    this.ticker = environment.ticker();
+    this.events = events;
+    this.defaultTimeoutNanos = options.defaultTimeout().toNanos();
+    this.table =
+        new RouteTable(
+            first,
+            nodes,
+            (group, members) ->
+                new GroupRoute(group, members, leaders, nodes, environment, options));
+  }
+
+  /** A router whose layout has no cluster id. */
   public Router(
       SlotTable slots,
       List<GroupView> groups,
@@ -41,60 +57,16 @@ public final class Router implements KvService, MvccService {
       RouterEnvironment environment,
       RouterOptions options,
       RouterEvents events) {
-    this.slots = slots;
-    this.nodes = nodes;
-    this.timer = environment.timer();
-    this.ticker = environment.ticker();
-    this.events = events;
-    this.leaders = new LeaderCache(Math.max(16, groups.size() * 2));
-    this.defaultTimeoutNanos = options.defaultTimeout().toNanos();
-    List<GroupRoute> made = new ArrayList<>();
-    for (GroupView group :
-        groups.stream().sorted(Comparator.comparingInt(GroupView::id)).toList()) {
-      GroupRoute route =
-          new GroupRoute(group, leaders, nodes, environment, options, this::updateAddresses);
-      made.add(route);
-      routeById.put(group.id(), route);
-    }
-    this.routes = List.copyOf(made);
-    requireKnownGroups(slots);
-    updateAddresses();
-  }
-
-  private void requireKnownGroups(SlotTable table) {
-    for (int slot = 0; slot < Slots.COUNT; slot++) {
-      if (!routeById.containsKey(table.groupOf(slot))) {
-        throw new IllegalArgumentException(
-            "slot " + slot + " belongs to the unknown group " + table.groupOf(slot));
-      }
-    }
-  }
-
-  /**
-   * Updates the addresses of all nodes. Configured addresses take precedence over reported ones;
-   * among groups, the lowest id wins.
-   */
-  private synchronized void updateAddresses() {
-    Map<Integer, String> addresses = new TreeMap<>();
-    for (GroupRoute route : routes) {
-      route.members.configured().forEach(member -> putIfAbsent(addresses, member));
-    }
-    for (GroupRoute route : routes) {
-      route.members.allKnown().forEach(member -> putIfAbsent(addresses, member));
-    }
-    nodes.setAddresses(addresses);
-  }
-
-  private static void putIfAbsent(Map<Integer, String> addresses, GroupView.Member member) {
-    addresses.putIfAbsent(member.node(), member.address());
+    this(new Layout("", slots, groups), nodes, environment, options, events);
   }
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions call) {
-    GroupRoute route = routeOf(request);
+    SlotRequest toSlot = new SlotRequest(request);
+    GroupRoute route = table.route(toSlot);
     return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC
         ? probeKeyspace(route, call)
-        : execute(route, new SlotRequest(request), call);
+        : execute(route, toSlot, call);
   }
 
   private CompletableFuture<KvAnswer> probeKeyspace(GroupRoute route, CallOptions call) {
@@ -108,7 +80,12 @@ public final class Router implements KvService, MvccService {
 
   @Override
   public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions call) {
-    return execute(routeById.get(request.group()), new KeyspaceRequest(request), call);
+    return execute(table.route(request.group()), new KeyspaceRequest(request), call);
+  }
+
+  /** The future always completes normally, by the deadline or shortly after. */
+  public CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions call) {
+    return execute(table.route(request.group()), new BytesRequest(request), call);
   }
 
   private <A extends GroupAnswer> CompletableFuture<A> execute(
@@ -116,28 +93,16 @@ public final class Router implements KvService, MvccService {
     if (route == null) {
       return refused(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
     }
-    if (!route.enter(request.bytes())) {
-      return refused(
-          request,
-          route.id,
-          FailureCode.OVERLOADED,
-          "too many requests to the group are in flight");
-    }
-    if (!route.breaker.permits()) {
-      route.leave(request.bytes());
-      return refused(
-          request,
-          route.id,
-          FailureCode.NO_LEADER,
-          "the group has not answered recently; its circuit breaker is open");
+    GroupRoute.Refusal refusal = route.admit(request.bytes());
+    if (refusal != null) {
+      return refused(request, route.id, refusal.code(), refusal.message());
     }
     CallerIdentity identity = call.identity();
     boolean own = request.command() && identity == null;
     if (own) {
       identity = route.session.begin();
       if (identity == null) {
-        route.breaker.inconclusive();
-        route.leave(request.bytes());
+        route.withdraw(request.bytes());
         return refused(
             request,
             route.id,
@@ -146,20 +111,6 @@ public final class Router implements KvService, MvccService {
       }
     }
     return new RouteCall<>(this, route, request, identity, own, timeoutNanos(call)).start();
-  }
-
-  private @Nullable GroupRoute routeOf(KvRequest request) {
-    int group =
-        switch (request) {
-          case KvRequest.Put put -> slots.groupOf(Slots.of(put.key()));
-          case KvRequest.Delete delete -> slots.groupOf(Slots.of(delete.key()));
-          case KvRequest.Get get -> slots.groupOf(Slots.of(get.key()));
-          case KvRequest.Add add -> slots.groupOf(Slots.of(add.key()));
-          case KvRequest.Scan scan -> scan.group();
-          case KvRequest.Touch touch -> slots.groupOf(Slots.of(touch.key()));
-          case KvRequest.Probe probe -> probe.group();
-        };
-    return routeById.get(group);
   }
 
   private long timeoutNanos(CallOptions call) {
@@ -176,15 +127,22 @@ public final class Router implements KvService, MvccService {
   }
 
   /**
+   * Adopts the groups, slots and level of a layout, unless its epoch is older. Groups that are
+   * known keep their members: see {@link #learn(int, Members)}.
+   *
+   * @throws IllegalArgumentException when it assigns slots to an unknown group
+   */
+  public void learn(Layout layout) {
+    table.learn(layout);
+  }
+
+  /**
    * Adopts a slot table of the same or a newer epoch.
    *
    * @throws IllegalArgumentException when it assigns slots to an unknown group
    */
-  public void learn(SlotTable table) {
-    requireKnownGroups(table);
-    if (table.epoch() >= slots.epoch()) {
-      slots = table;
-    }
+  public void learn(SlotTable slots) {
+    learn(new Layout(layout().clusterId(), slots, List.of()));
   }
 
   /**
@@ -192,48 +150,59 @@ public final class Router implements KvService, MvccService {
    * only new members that become leaders.
    */
   public void learn(int group, Members members) {
-    GroupRoute route = routeById.get(group);
+    GroupRoute route = table.route(group);
     if (route != null) {
       route.members.learn(members);
     }
   }
 
+  /** Like {@link #learn(Layout)}, but its members and addresses replace the configured ones. */
+  public void rediscovered(Layout layout) {
+    table.rediscovered(layout);
+  }
+
   /** Starts leader discovery for all groups, without waiting. */
   public void warmUp() {
-    routes.forEach(route -> route.finder.find(() -> {}));
+    table.routes().forEach(route -> route.finder.find(() -> {}));
+  }
+
+  @Override
+  public Layout layout() {
+    return table.layout();
+  }
+
+  @Override
+  public RouterEnvironment.Cancellable onChange(Consumer<Layout> listener) {
+    return table.onChange(listener);
   }
 
   @Override
   public List<GroupView> groups() {
-    return routes.stream().map(route -> view(route, leaders.get(route.id))).toList();
+    return layout().groups().stream().map(this::withLeader).toList();
   }
 
-  private GroupView view(GroupRoute route, @Nullable Leader leader) {
+  private GroupView withLeader(GroupView group) {
     return new GroupView(
-        route.id,
-        route.name,
-        route.kind,
-        leader,
-        leaders.term(route.id),
-        slots.slotCount(route.id),
-        route.members.members());
+        group.id(),
+        group.name(),
+        group.kind(),
+        leaders.get(group.id()),
+        leaders.term(group.id()),
+        group.slots(),
+        group.members());
   }
 
+  /** The circuit breakers of the current groups. Each has its group's name. */
   public List<CircuitBreaker> breakers() {
-    return routes.stream().map(route -> route.breaker.breaker()).toList();
+    return table.routes().stream().map(route -> route.breaker.breaker()).toList();
   }
 
   /** Requests in flight, excluding the long polls to the control plane. */
   public int inFlight() {
-    return routes.stream()
+    return table.routes().stream()
         .filter(route -> !GroupView.isMeta(route.name, route.kind))
         .mapToInt(GroupRoute::inFlight)
         .sum();
-  }
-
-  @Override
-  public SlotTable slots() {
-    return slots;
   }
 
   long now() {

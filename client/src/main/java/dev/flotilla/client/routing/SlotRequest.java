@@ -1,5 +1,7 @@
 package dev.flotilla.client.routing;
 
+import dev.flotilla.slot.Slots;
+import dev.flotilla.client.ring.SlotTable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
@@ -31,6 +33,19 @@ import org.jspecify.annotations.Nullable;
 
 /** A request to a group with slots, and its conversion to and from the state machine's bytes. */
 record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
+  @Override
+  public int group(SlotTable slots) {
+    return switch (request) {
+      case KvRequest.Put put -> slots.groupOf(Slots.of(put.key()));
+      case KvRequest.Delete delete -> slots.groupOf(Slots.of(delete.key()));
+      case KvRequest.Get get -> slots.groupOf(Slots.of(get.key()));
+      case KvRequest.Add add -> slots.groupOf(Slots.of(add.key()));
+      case KvRequest.Touch touch -> slots.groupOf(Slots.of(touch.key()));
+      case KvRequest.Scan scan -> scan.group();
+      case KvRequest.Probe probe -> probe.group();
+    };
+  }
+
   @Override
   public KvRequest.Op op() {
     return request.op();
@@ -145,8 +160,8 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /**
-   * {@link FailureCode#WRONG_SHARD} means that the group does not own the slot: the request had no
-   * effect and may be sent again.
+   * {@link FailureCode#WRONG_SHARD} and {@link FailureCode#SLOT_MOVING} mean that the group does
+   * not serve the slot: this attempt had no effect and may be sent again.
    */
   @Override
   public KvAnswer decode(int group, Reply reply) throws IOException {

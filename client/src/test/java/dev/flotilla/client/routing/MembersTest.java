@@ -47,7 +47,7 @@ final class MembersTest extends RouterScene {
   /** Else nobody would ever ask a leader outside the configuration whose connection broke. */
   @Test
   void aForgottenLeaderIsAskedAgainAlthoughItsTermIsNoNews() {
-    LeaderCache leaders = new LeaderCache(1);
+    LeaderCache leaders = new LeaderCache();
     GroupMembership members =
         new GroupMembership(List.of(new GroupView.Member(1, address(1))), () -> {});
     leaders.learn(GROUP, new Leader(9, 4));

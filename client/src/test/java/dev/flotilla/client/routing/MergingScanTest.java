@@ -101,8 +101,8 @@ final class MergingScanTest {
     }
 
     @Override
-    public SlotTable slots() {
-      return slots;
+    public Layout layout() {
+      return new Layout("test", slots, groups());
     }
   }
 

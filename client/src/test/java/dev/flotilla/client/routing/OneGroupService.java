@@ -1,7 +1,6 @@
 package dev.flotilla.client.routing;
 
 import dev.flotilla.client.ring.Tables;
-import dev.flotilla.client.ring.SlotTable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -19,7 +18,7 @@ record OneGroupService(BiFunction<KvRequest, CallOptions, KvAnswer> answers) imp
   }
 
   @Override
-  public SlotTable slots() {
-    return Tables.of(1, 1);
+  public Layout layout() {
+    return new Layout("test", Tables.of(1, 1), groups());
   }
 }

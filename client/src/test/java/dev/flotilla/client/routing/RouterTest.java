@@ -117,7 +117,7 @@ final class RouterTest extends RouterScene {
 
   @Test
   void olderKnowledgeNeverReplacesNewer() {
-    LeaderCache cache = new LeaderCache(16);
+    LeaderCache cache = new LeaderCache();
     assertThat(cache.learn(1, new Leader(2, 5))).isTrue();
     assertThat(cache.learn(1, new Leader(3, 4))).isFalse();
     assertThat(cache.learn(1, new Leader(3, 5))).isFalse();

@@ -1,7 +1,7 @@
 package dev.flotilla.control.state;
 
 import com.google.protobuf.MessageLite;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.ring.Ring;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.CommandFailure;

@@ -30,7 +30,7 @@ public final class BalancerApi {
     routes.add(new WatchApi(calls, feeds).route());
     routes.add(new RecordApi(calls).route());
     routes.addAll(new StatusApi(service, gate.access(), clusterId, operator, registry).routes());
-    routes.addAll(new PlacementApi(calls, clusterId).routes());
+    routes.addAll(new PlacementApi(calls).routes());
     routes.addAll(new OperatorApi(calls, operator).routes());
     routes.addAll(new AccessApi(gate).routes());
     routes.addAll(new LogInApi(gate).routes());

@@ -144,7 +144,7 @@ public final class KvCalls {
       case TOO_LARGE -> 413;
       case OVERLOADED -> 429;
       case INTERNAL -> 500;
-      case NO_LEADER, WRONG_SHARD, UNAVAILABLE -> 503;
+      case NO_LEADER, WRONG_SHARD, SLOT_MOVING, UNAVAILABLE -> 503;
       case TIMEOUT -> 504;
     };
   }

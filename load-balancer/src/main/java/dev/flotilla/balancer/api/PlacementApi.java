@@ -7,7 +7,7 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.discovery.BalancerSource;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -21,11 +21,9 @@ import tools.jackson.databind.node.ObjectNode;
 /** The placement of keys: slots, groups and nodes. */
 final class PlacementApi {
   private final KvCalls calls;
-  private final String clusterId;
 
-  PlacementApi(KvCalls calls, String clusterId) {
+  PlacementApi(KvCalls calls) {
     this.calls = calls;
-    this.clusterId = clusterId;
   }
 
   List<Route> routes() {
@@ -37,7 +35,7 @@ final class PlacementApi {
 
   /** The layout for clients, which then connect to the nodes directly. */
   private WebResponse layout(WebRequest request) {
-    Layout layout = new Layout(clusterId, calls.service.slots(), calls.service.groups());
+    Layout layout = calls.service.layout();
     return new WebResponse(200)
         .body(BalancerSource.CONTENT_TYPE, layout.toProto().toByteString().asReadOnlyByteBuffer());
   }

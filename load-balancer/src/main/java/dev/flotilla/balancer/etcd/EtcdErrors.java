@@ -104,7 +104,8 @@ final class EtcdErrors {
       case FORBIDDEN -> permissionDenied();
       case TOO_LARGE -> requestTooLarge();
       case BAD_REQUEST -> error(Status.INVALID_ARGUMENT, failed.message());
-      case NOT_A_NUMBER, WRONG_SHARD, INTERNAL -> error(Status.INTERNAL, failed.message());
+      case NOT_A_NUMBER, WRONG_SHARD, SLOT_MOVING, INTERNAL ->
+          error(Status.INTERNAL, failed.message());
     };
   }
 

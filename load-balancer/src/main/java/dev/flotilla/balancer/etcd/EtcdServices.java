@@ -2,7 +2,7 @@ package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
-import dev.flotilla.balancer.watch.TaskLoop;
+import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.client.routing.RouterEnvironment;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.balancer.watch.EventFeed;
-import dev.flotilla.balancer.watch.TaskLoop;
+import dev.flotilla.client.history.TaskLoop;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.client.history.TaskLoop;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvRequest.Consistency;

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;

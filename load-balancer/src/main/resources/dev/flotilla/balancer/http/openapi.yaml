@@ -60,7 +60,7 @@ paths:
         "409": {description: "SESSION_EXPIRED: the retry came too late to tell whether the command took effect.", headers: *origin, content: *formErrorContent}
         "413": {description: "TOO_LARGE.", headers: *origin, content: *formErrorContent}
         "429": {description: "OVERLOADED. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
-        "503": {description: "NO_LEADER, WRONG_SHARD or UNAVAILABLE. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
+        "503": {description: "NO_LEADER, WRONG_SHARD, SLOT_MOVING or UNAVAILABLE. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
         "504": {description: "TIMEOUT.", headers: *origin, content: *formErrorContent}
         default: {description: "INTERNAL.", headers: *origin, content: *formErrorContent}
   /v1/kv/{key}:

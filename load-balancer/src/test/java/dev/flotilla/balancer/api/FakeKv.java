@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.ring.RingGroup;
@@ -254,7 +255,7 @@ final class FakeKv implements KvService {
   }
 
   @Override
-  public SlotTable slots() {
-    return slots;
+  public Layout layout() {
+    return new Layout("test", slots, groups());
   }
 }

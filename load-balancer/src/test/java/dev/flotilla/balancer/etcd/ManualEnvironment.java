@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.watch.TaskLoop;
+import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.ArrayDeque;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.gate;
 
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
-import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvAnswer;
@@ -24,7 +24,7 @@ public final class NoGroups implements KvService {
   }
 
   @Override
-  public SlotTable slots() {
-    return Ring.table(List.of(new RingGroup(1, "g1", 1)), 1);
+  public Layout layout() {
+    return new Layout("test", Ring.table(List.of(new RingGroup(1, "g1", 1)), 1), groups());
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterEvent;
@@ -9,7 +10,6 @@ import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.control.ring.RingGroup;
-import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -280,8 +280,8 @@ final class ClusterWatchTest {
     }
 
     @Override
-    public SlotTable slots() {
-      return Ring.table(List.of(new RingGroup(1, "g1", 1)), 1);
+    public Layout layout() {
+      return new Layout("test", Ring.table(List.of(new RingGroup(1, "g1", 1)), 1), groups());
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;

@@ -1,7 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.control.ring.Ring;
-import dev.flotilla.client.discovery.Layout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;

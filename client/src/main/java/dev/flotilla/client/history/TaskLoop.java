@@ -1,4 +1,4 @@
-package dev.flotilla.balancer.watch;
+package dev.flotilla.client.history;
 
 import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
  * @param executor runs tasks one after another
  */
 public record TaskLoop(Executor executor, RouterEnvironment environment) implements Executor {
-  static final long RETRY_NANOS = 50_000_000L;
+  public static final long RETRY_NANOS = 50_000_000L;
 
   @Override
   public void execute(Runnable task) {

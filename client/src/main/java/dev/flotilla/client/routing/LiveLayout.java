@@ -1,0 +1,14 @@
+package dev.flotilla.client.routing;
+
+import java.util.function.Consumer;
+
+/** The newest known layout of a cluster whose groups and slots change. Thread-safe. */
+public interface LiveLayout {
+  Layout layout();
+
+  /**
+   * Calls the listener with the current layout, and then with every new one, in order, until it is
+   * cancelled. The listener runs on the thread that learned of the change and must not block.
+   */
+  RouterEnvironment.Cancellable onChange(Consumer<Layout> listener);
+}
