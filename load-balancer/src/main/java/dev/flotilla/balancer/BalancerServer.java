@@ -120,7 +120,7 @@ public final class BalancerServer implements AutoCloseable {
     // The first request then finds known leaders and open streams.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(meta -> closers.push(meta::close));
-    GrpcClusterAdmin admin = new GrpcClusterAdmin(network);
+    GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
     closers.push(admin::close);
     AuditTrail audit = new AuditTrail(options.audit(), options.auditSink(), registry);
     closers.push(audit::close);

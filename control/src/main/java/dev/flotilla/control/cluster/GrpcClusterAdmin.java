@@ -1,5 +1,9 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.proto.admin.v1.RaiseFormatReply;
+import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
+import dev.flotilla.proto.admin.v1.Program;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
@@ -30,20 +34,35 @@ import org.jspecify.annotations.Nullable;
 /** Admin services over gRPC. Connects to a node on first use. */
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private final Network network;
+  private final Program caller;
 
   // Guarded by this.
   private final Map<String, ManagedChannel> channels = new HashMap<>();
   private boolean closed;
 
   public GrpcClusterAdmin(Network network) {
+    this(network, false);
+  }
+
+  /**
+   * @param balancer whether nodes should list this process among the cluster's balancers
+   */
+  public GrpcClusterAdmin(Network network, boolean balancer) {
+    String version = GrpcClusterAdmin.class.getPackage().getImplementationVersion();
     this.network = network;
+    this.caller =
+        Program.newBuilder()
+            .setVersion(version == null ? "development" : version)
+            .setNewestLevel(Levels.NEWEST)
+            .setBalancer(balancer)
+            .build();
   }
 
   @Override
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
-    return call(
-            address, deadline, new Call<NodeStatus>(), (stub, call) -> stub.status(request, call))
+    StatusRequest named = request.toBuilder().setCaller(caller).build();
+    return call(address, deadline, new Call<NodeStatus>(), (stub, call) -> stub.status(named, call))
         .thenApply(call ->
             call.last != null
                 ? new NodeAnswer.Answered(call.last)
@@ -102,10 +121,23 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
             deadline,
             new Call<BootstrapReply>(),
             (stub, call) -> stub.bootstrap(request, call))
-        .thenApply(call ->
-            call.last != null
-                ? Optional.empty()
-                : Optional.of(call.isDenied() ? call.description() : call.problem()));
+        .thenApply(Call::refusal);
+  }
+
+  /**
+   * Raises the format of a node's folder, so that no earlier release opens it.
+   *
+   * @return why it failed; empty when the folder has that format
+   */
+  public CompletableFuture<Optional<String>> raiseFormat(
+      String address, int format, Deadline deadline) {
+    RaiseFormatRequest request = RaiseFormatRequest.newBuilder().setFormat(format).build();
+    return call(
+            address,
+            deadline,
+            new Call<RaiseFormatReply>(),
+            (stub, call) -> stub.raiseFormat(request, call))
+        .thenApply(Call::refusal);
   }
 
   /** Starts the call. The future completes normally when the call has ended, in whatever way. */
@@ -173,6 +205,15 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
 
     String description() {
       return String.valueOf(status.getDescription());
+    }
+
+    /** Empty when the node has answered. */
+    Optional<String> refusal() {
+      if (last != null) {
+        return Optional.empty();
+      }
+      boolean explained = isDenied() || status.getCode() == Status.Code.INTERNAL;
+      return Optional.of(explained ? description() : problem());
     }
 
     /** Why there is no message, in a few words. */

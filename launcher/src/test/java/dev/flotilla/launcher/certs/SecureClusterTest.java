@@ -94,6 +94,7 @@ class SecureClusterTest {
           AdminGrpc.getStatusMethod(), Set.of(Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR),
           AdminGrpc.getTransferLeadershipMethod(), Set.of(Role.BALANCER, Role.ADMIN),
           AdminGrpc.getChangeMembersMethod(), Set.of(Role.BALANCER, Role.ADMIN),
+          AdminGrpc.getRaiseFormatMethod(), Set.of(Role.BALANCER, Role.ADMIN),
           AdminGrpc.getBootstrapMethod(), Set.of(Role.BALANCER, Role.ADMIN));
 
   private static final int BASE = FreePorts.base();

@@ -1,5 +1,10 @@
 package dev.flotilla.raft.env;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.util.Optional;
+import dev.flotilla.raft.env.NodeIdentityException.Problem;
+import dev.flotilla.proto.level.Levels;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -8,26 +13,46 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The file that names the owner of a node's folder (H50): a few lines of text, the last one a
- * checksum. It also distinguishes a new folder from one that lost its log.
+ * The file that names the owner of a node's folder (H50) and the folder's format: a few lines of
+ * text, the last one a checksum. It also distinguishes a new folder from one that lost its log.
  *
  * <p>The file says {@code state new} until the log is created, then {@code state ready} forever. A
  * ready folder without a log has lost its votes.
+ *
+ * <p>The first line has the format, from 3 on. The two earlier formats have their numbers swapped
+ * there. From format 3 on, the file also has the cluster's level; see {@link NodeLevel}.
  */
 public final class NodeIdentityFile {
+  /** The format that only a migration opens. */
+  public static final int FORMAT_1 = 1;
+
   private static final String FILE_NAME = "IDENTITY";
-  private static final String FIRST_LINE = "flotilla-node 1";
+  private static final Pattern FIRST_LINE = Pattern.compile("flotilla-node (\\d{1,6})( .*)?");
+
+  /** Release 0.1 quotes the first line when it refuses the folder, and advises moving it away. */
+  private static final String NOTE = " (of a newer Flotilla: keep this folder, and start that one)";
 
   private static final int MAX_BYTES = 4096;
 
   private final Disk disk;
   private final NodeIdentity identity;
   private boolean ready;
+  private int format;
+  private int level;
 
-  private NodeIdentityFile(Disk disk, NodeIdentity identity, boolean ready) {
+  private NodeIdentityFile(Disk disk, NodeIdentity identity, boolean ready, int format, int level) {
     this.disk = disk;
     this.identity = identity;
     this.ready = ready;
+    this.format = format;
+    this.level = level;
+  }
+
+  /** Opens the folder, or creates one of the newest format. */
+  public static NodeIdentityFile openOrCreate(
+      Disk disk, String clusterId, int node, RandomGenerator random, List<String> dataFolders)
+      throws IOException {
+    return openOrCreate(disk, clusterId, node, random, dataFolders, Levels.NEWEST);
   }
 
   /**
@@ -37,19 +62,28 @@ public final class NodeIdentityFile {
    * @param random draws the incarnation
    * @param dataFolders subfolders that a node creates; if one exists without an identity file,
    *     opening fails
-   * @throws NodeIdentityException when the folder belongs to another node or cluster, or the file
-   *     is damaged
+   * @param newFormat of a folder that is created
+   * @throws NodeIdentityException when the folder belongs to another node or cluster, has a format
+   *     that this version cannot serve, or the file is damaged
    */
   public static NodeIdentityFile openOrCreate(
-      Disk disk, String clusterId, int node, RandomGenerator random, List<String> dataFolders)
+      Disk disk,
+      String clusterId,
+      int node,
+      RandomGenerator random,
+      List<String> dataFolders,
+      int newFormat)
       throws IOException {
     if (clusterId.isEmpty() || !clusterId.strip().equals(clusterId) || clusterId.contains("\n")) {
       throw new IllegalArgumentException("cluster id '" + clusterId + "'");
     }
-    if (disk.exists(FILE_NAME)) {
-      // After a crash between rename and fsync, the name may not be durable yet.
-      disk.syncDirectory("");
-      return read(disk, clusterId, node);
+    Optional<NodeIdentityFile> found = find(disk, clusterId, node);
+    if (found.isPresent()) {
+      if (found.get().format == FORMAT_1) {
+        throw new NodeIdentityException(
+            Problem.FORMAT, "the folder has format 1, which must be migrated first");
+      }
+      return found.get();
     }
     for (String folder : dataFolders) {
       if (disk.exists(folder)) {
@@ -58,9 +92,44 @@ public final class NodeIdentityFile {
       }
     }
     NodeIdentityFile created =
-        new NodeIdentityFile(disk, new NodeIdentity(clusterId, node, random.nextLong()), false);
+        new NodeIdentityFile(
+            disk,
+            new NodeIdentity(clusterId, node, random.nextLong()),
+            false,
+            newFormat,
+            Levels.V0_1);
     created.write();
     return created;
+  }
+
+  /** Reads the file of this or any earlier format; empty when there is none. */
+  public static Optional<NodeIdentityFile> find(Disk disk, String clusterId, int node)
+      throws IOException {
+    if (!disk.exists(FILE_NAME)) {
+      return Optional.empty();
+    }
+    // After a crash between rename and fsync, the name may not be durable yet.
+    disk.syncDirectory("");
+    return Optional.of(read(disk, clusterId, node));
+  }
+
+  public int format() {
+    return format;
+  }
+
+  /** The highest level that the cluster is known to have reached. */
+  public int level() {
+    return level;
+  }
+
+  /** Records a format and a level durably. Neither ever goes down. */
+  public void raise(int newFormat, int newLevel) throws IOException {
+    if (newFormat > Levels.NEWEST || newLevel > newFormat) {
+      throw new IllegalArgumentException("format " + newFormat + " at level " + newLevel);
+    }
+    format = Math.max(format, newFormat);
+    level = Math.max(level, newLevel);
+    write();
   }
 
   public NodeIdentity identity() {
@@ -79,8 +148,10 @@ public final class NodeIdentityFile {
   }
 
   private void write() throws IOException {
+    boolean isFormat2 = format == Levels.V0_1;
     String text =
-        FIRST_LINE
+        "flotilla-node "
+            + (isFormat2 ? "1" : format + NOTE)
             + "\ncluster "
             + identity.clusterId()
             + "\nnode "
@@ -89,6 +160,7 @@ public final class NodeIdentityFile {
             + Long.toUnsignedString(identity.incarnation(), 16)
             + "\nstate "
             + (ready ? "ready" : "new")
+            + (isFormat2 ? "" : "\nlevel " + level)
             + "\n";
     byte[] bytes = (text + "crc32c " + checksum(text) + "\n").getBytes(StandardCharsets.UTF_8);
     DiskFiles.writeAtomically(disk, FILE_NAME, ByteBuffer.wrap(bytes));
@@ -105,12 +177,15 @@ public final class NodeIdentityFile {
       throw new NodeIdentityException(FILE_NAME + " is damaged: its checksum does not match");
     }
     List<String> lines = text.lines().toList();
-    if (lines.size() != 6 || !lines.getFirst().equals(FIRST_LINE)) {
-      throw new NodeIdentityException(
-          FILE_NAME + " has a format this version does not know: " + lines.getFirst());
+    int format = formatIn(lines.getFirst());
+    boolean hasLevel = format > Levels.V0_1;
+    if (lines.size() != (hasLevel ? 7 : 6)) {
+      throw new NodeIdentityException(FILE_NAME + " has " + lines.size() + " lines");
     }
     NodeIdentity found;
+    int level;
     try {
+      level = hasLevel ? Integer.parseInt(value(lines.get(5), "level")) : format;
       found =
           new NodeIdentity(
               value(lines.get(1), "cluster"),
@@ -121,13 +196,29 @@ public final class NodeIdentityFile {
     }
     if (!found.clusterId().equals(clusterId)) {
       throw new NodeIdentityException(
+          Problem.OWNER,
           "the folder belongs to cluster '" + found.clusterId() + "', not to '" + clusterId + "'");
     }
     if (found.node() != node) {
       throw new NodeIdentityException(
-          "the folder belongs to node " + found.node() + ", not to node " + node);
+          Problem.OWNER, "the folder belongs to node " + found.node() + ", not to node " + node);
     }
-    return new NodeIdentityFile(disk, found, value(lines.get(4), "state").equals("ready"));
+    return new NodeIdentityFile(
+        disk, found, value(lines.get(4), "state").equals("ready"), format, level);
+  }
+
+  private static int formatIn(String firstLine) throws NodeIdentityException {
+    Matcher line = FIRST_LINE.matcher(firstLine);
+    int number = line.matches() ? Integer.parseInt(line.group(1)) : 0;
+    if (number < 1 || number > Levels.NEWEST) {
+      throw new NodeIdentityException(
+          Problem.FORMAT, FILE_NAME + " has a format this version does not know: " + firstLine);
+    }
+    return switch (number) {
+      case 1 -> Levels.V0_1;
+      case 2 -> FORMAT_1;
+      default -> number;
+    };
   }
 
   private static String value(String line, String name) throws NodeIdentityException {

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class LogFormat {
-  static final int VERSION = 1;
+  static final int VERSION = 3;
+
+  /** The same layout, as folders of format 2 name it. Version 2 is that of format 1. */
+  static final int VERSION_IN_FORMAT_2 = 1;
 
   /**
    * Batches start at sector boundaries. So writing a batch never touches a sector with acknowledged

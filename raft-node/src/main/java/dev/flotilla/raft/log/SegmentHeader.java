@@ -1,5 +1,6 @@
 package dev.flotilla.raft.log;
 
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
@@ -14,7 +15,8 @@ final class SegmentHeader {
     ByteBuffer header =
         ByteBuffer.allocate(LogFormat.SEGMENT_HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     header.putInt(0, LogFormat.SEGMENT_MAGIC);
-    header.putInt(8, LogFormat.VERSION);
+    header.putInt(
+        8, identity.format() == Levels.V0_1 ? LogFormat.VERSION_IN_FORMAT_2 : LogFormat.VERSION);
     header.putInt(12, identity.node());
     header.putLong(16, identity.incarnation());
     header.putLong(24, sequence);
@@ -37,11 +39,11 @@ final class SegmentHeader {
       throw LogDamagedException.at(path, 0, "the segment's header is not valid");
     }
     int version = header.getInt(8);
-    if (version != LogFormat.VERSION) {
+    if (version != LogFormat.VERSION && version != LogFormat.VERSION_IN_FORMAT_2) {
       throw new ForeignLogException(
           path + " has format version " + version + ", this is " + LogFormat.VERSION);
     }
-    LogIdentity found = new LogIdentity(header.getInt(12), header.getLong(16));
+    LogIdentity found = new LogIdentity(header.getInt(12), header.getLong(16), identity.format());
     if (!found.equals(identity)) {
       throw new ForeignLogException(
           path + " was written by " + describe(found) + ", this is " + describe(identity));

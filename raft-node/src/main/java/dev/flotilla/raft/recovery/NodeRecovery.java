@@ -92,7 +92,8 @@ public final class NodeRecovery {
             DATA_FOLDERS);
     long incarnation = identity.identity().incarnation();
     WalRecovery logs =
-        new WalRecovery(options, env, new LogIdentity(options.node(), incarnation), specs);
+        new WalRecovery(
+            options, env, new LogIdentity(options.node(), incarnation, identity.format()), specs);
     List<RecoveredReplica> found = new ArrayList<>();
     WriteAheadLog wal = null;
     try {

@@ -1,5 +1,11 @@
 package dev.flotilla.raft.transport;
 
+import dev.flotilla.proto.admin.v1.RaiseFormatReply;
+import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import dev.flotilla.raft.env.NodeLevel;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.BootstrapReply;
 import dev.flotilla.proto.admin.v1.BootstrapRequest;
@@ -22,19 +28,56 @@ import org.jspecify.annotations.Nullable;
 /** The gRPC service for operators' tools. */
 final class AdminService extends AdminGrpc.AdminImplBase {
   private final NodeHandler node;
+  private final NodeLevel level;
+  private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
 
-  AdminService(NodeHandler node) {
+  AdminService(NodeHandler node, NodeLevel level) {
     this.node = node;
+    this.level = level;
   }
 
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
-    CompletableFuture<NodeStatus> status = node.status(request.getStateHash());
+    balancers.asked(MethodAccess.caller(), request);
+    CompletableFuture<NodeStatus> status =
+        node.status(request.getStateHash()).thenApply(this::withLevel);
     answer(
         request.hasEventsAfter()
             ? status.thenApply(found ->
                 found.toBuilder().addAllEvents(node.events(request.getEventsAfter())).build())
             : status,
+        reply);
+  }
+
+  private NodeStatus withLevel(NodeStatus status) {
+    return status.toBuilder()
+        .setNewestLevel(Levels.NEWEST)
+        .setFormat(level.format())
+        .setLevel(level.level())
+        .addAllBalancers(balancers.list())
+        .build();
+  }
+
+  @Override
+  public void raiseFormat(RaiseFormatRequest request, StreamObserver<RaiseFormatReply> reply) {
+    int format = request.getFormat();
+    if (format < Levels.V0_1 || format > Levels.NEWEST) {
+      String known = "this version knows formats " + Levels.V0_1 + " to " + Levels.NEWEST;
+      reply.onError(Status.INVALID_ARGUMENT.withDescription(known).asRuntimeException());
+      return;
+    }
+    String caller = MethodAccess.caller();
+    answer(
+        // Not on this event loop, because it waits for the disk.
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            level.raiseFormat(format);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          node.audit(caller, "raise its folder to format " + format, "done");
+          return RaiseFormatReply.getDefaultInstance();
+        }),
         reply);
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import dev.flotilla.raft.env.NodeLevel;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -81,6 +82,18 @@ public final class GrpcTransport implements Transport {
   }
 
   /**
+   * @param level decides which peers are accepted, and rises with their greetings
+   */
+  public GrpcTransport(
+      int self, long incarnation, String clusterId, Network network, NodeLevel level) {
+    this(
+        new Handshake(self, incarnation, clusterId, level),
+        network,
+        Options.DEFAULT,
+        RandomGenerator.getDefault());
+  }
+
+  /**
    * @param incarnation of this node's folder, sent to peers in the greeting
    */
   public GrpcTransport(
@@ -90,7 +103,12 @@ public final class GrpcTransport implements Transport {
       Network network,
       Options options,
       RandomGenerator random) {
-    this.handshake = new Handshake(self, incarnation, clusterId);
+    this(new Handshake(self, incarnation, clusterId), network, options, random);
+  }
+
+  private GrpcTransport(
+      Handshake handshake, Network network, Options options, RandomGenerator random) {
+    this.handshake = handshake;
     this.network = network;
     this.options = options;
     this.random = random;
@@ -277,6 +295,10 @@ public final class GrpcTransport implements Transport {
 
   int self() {
     return handshake.self();
+  }
+
+  NodeLevel level() {
+    return handshake.level();
   }
 
   String clusterId() {

@@ -1,5 +1,8 @@
 package dev.flotilla.raft.transport;
 
+import java.io.IOException;
+import dev.flotilla.raft.env.NodeLevel;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Hello;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -9,22 +12,28 @@ import java.util.regex.Pattern;
  * a node still has its disk (H50) is not checked here: each group compares the replica's
  * incarnation in every message.
  *
+ * <p>The protocol version is the cluster's level. Two nodes talk if each can speak the version that
+ * the other demands. A node that is greeted with a higher version learns that the cluster has
+ * reached it, and records that before it receives any entry.
+ *
  * @param self this node
  * @param incarnation drawn when this node's folder was created
  */
-record Handshake(int self, long incarnation, String clusterId) {
-
-  /** Both ends of a stream must speak the same version. */
-  static final int PROTOCOL_VERSION = 2;
+record Handshake(int self, long incarnation, String clusterId, NodeLevel level) {
 
   private static final Pattern CLUSTER_NAME = Pattern.compile("[A-Za-z0-9._-]{1,63}");
+
+  Handshake(int self, long incarnation, String clusterId) {
+    this(self, incarnation, clusterId, NodeLevel.inMemory());
+  }
 
   Hello greeting(int peer) {
     return Hello.newBuilder()
         .setClusterId(clusterId)
         .setNode(self)
         .setIncarnation(incarnation)
-        .setProtocolVersion(PROTOCOL_VERSION)
+        .setProtocolVersion(level.level())
+        .setNewestVersion(Levels.NEWEST)
         .setToNode(peer)
         .build();
   }
@@ -45,10 +54,10 @@ record Handshake(int self, long incarnation, String clusterId) {
           "node %d belongs to %s, node %d to cluster '%s'"
               .formatted(hello.getNode(), clusterNamed(hello.getClusterId()), self, clusterId));
     }
-    if (hello.getProtocolVersion() != PROTOCOL_VERSION) {
+    if (hello.getProtocolVersion() > Levels.NEWEST || isOutdated(hello)) {
       return Optional.of(
           "node %d speaks protocol version %d, node %d version %d"
-              .formatted(hello.getNode(), hello.getProtocolVersion(), self, PROTOCOL_VERSION));
+              .formatted(hello.getNode(), hello.getProtocolVersion(), self, level.level()));
     }
     if (hello.getToNode() != self) {
       return Optional.of(
@@ -59,5 +68,23 @@ record Handshake(int self, long incarnation, String clusterId) {
       return Optional.of("node %d answered for node %d".formatted(hello.getNode(), expected));
     }
     return Optional.empty();
+  }
+
+  /** Whether the peer cannot speak the version that this node demands by now. */
+  boolean isOutdated(Hello hello) {
+    return Math.max(hello.getProtocolVersion(), hello.getNewestVersion()) < level.level();
+  }
+
+  /** Validates a greeting and records its level. Returns why it is refused, if it is. */
+  Optional<String> accept(Hello hello, int expected) {
+    Optional<String> error = validationError(hello, expected);
+    if (error.isEmpty()) {
+      try {
+        level.raiseLevel(hello.getProtocolVersion());
+      } catch (IOException e) {
+        return Optional.of("node %d cannot record the cluster's level: %s".formatted(self, e));
+      }
+    }
+    return error;
   }
 }

@@ -46,6 +46,7 @@ final class MethodAccess implements ServerInterceptor {
           row(AdminGrpc.getStatusMethod(), BALANCER, ADMIN, CLIENT, MONITOR),
           row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           row(AdminGrpc.getChangeMembersMethod(), BALANCER, ADMIN),
+          row(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
           // On Kubernetes operators call from a balancer's pod.
           row(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
@@ -55,6 +56,7 @@ final class MethodAccess implements ServerInterceptor {
    */
   private static final Set<String> CHANGES =
       Set.of(
+          AdminGrpc.getRaiseFormatMethod().getFullMethodName(),
           AdminGrpc.getTransferLeadershipMethod().getFullMethodName(),
           AdminGrpc.getChangeMembersMethod().getFullMethodName());
 

@@ -65,7 +65,7 @@ public final class NodeServer implements AutoCloseable {
             .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere))
             .intercept(new CallAttributes())
             .addService(clients)
-            .addService(new AdminService(node))
+            .addService(new AdminService(node, transport.level()))
             .build();
     try {
       return new NodeServer(server.start(), clients, refused);

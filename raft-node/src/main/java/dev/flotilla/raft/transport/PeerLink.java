@@ -221,6 +221,7 @@ final class PeerLink<M extends MessageLite> {
 
     private boolean greeted;
     private boolean refused;
+    private Hello greeting = Hello.getDefaultInstance();
     private @Nullable Runnable onEnd;
 
     private Incoming(PeerStream<M> stream, boolean dialed) {
@@ -274,6 +275,8 @@ final class PeerLink<M extends MessageLite> {
     public void onNext(M message) {
       if (!greeted) {
         firstMessage(message);
+      } else if (shared.handshake.isOutdated(greeting)) {
+        refuse("node %d runs a release below the cluster's level".formatted(peer));
       } else if (current == stream && type.count(message) > 0) {
         type.deliver(shared.receiver, peer, message);
       }
@@ -283,16 +286,23 @@ final class PeerLink<M extends MessageLite> {
       Optional<Hello> hello = type.greetingIn(message);
       String error =
           hello
-              .map(received -> shared.handshake.validationError(received, peer).orElse(""))
+              .map(received -> shared.handshake.accept(received, peer).orElse(""))
               .orElse("node %d sent no greeting".formatted(peer));
       if (!error.isEmpty()) {
+        refuse(error);
+        return;
+      }
+      greeting = hello.orElseThrow();
+      establish(this).ifPresent(this::end);
+    }
+
+    private void refuse(String error) {
+      if (!refused) {
         refused = true;
         shared.stats.refused();
         stream.end(Status.FAILED_PRECONDITION.withDescription(error));
         ended("refused: " + error);
-        return;
       }
-      establish(this).ifPresent(this::end);
     }
 
     private void end(Status reason) {

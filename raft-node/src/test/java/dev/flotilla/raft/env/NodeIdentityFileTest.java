@@ -1,5 +1,6 @@
 package dev.flotilla.raft.env;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -90,6 +91,47 @@ final class NodeIdentityFileTest {
     NodeIdentityFile again = open("c1", 3, 9);
     assertThat(again.isReady()).isTrue();
     assertThat(again.identity()).isEqualTo(file.identity());
+  }
+
+  @Test
+  void aFolderOfFormat2StaysReadableByItsReleaseUntilItIsRaised() throws IOException {
+    NodeIdentityFile file =
+        NodeIdentityFile.openOrCreate(disk, "c1", 3, new SplittableRandom(1), List.of(), 2);
+    NodeLevel level = NodeLevel.of(disk, file);
+    open("c1", 3, 1).markReady();
+    assertThat(lines()).hasSize(6).first().isEqualTo("flotilla-node 1");
+
+    level.raiseFormat(3);
+    disk.crashLosingAllUnsynced();
+    assertThat(lines().getFirst()).startsWith("flotilla-node 3 ");
+    assertThat(open("c1", 3, 1).level()).isEqualTo(2);
+
+    level.raiseLevel(3);
+    level.raiseLevel(2);
+    level.raiseFormat(2);
+    disk.crashLosingAllUnsynced();
+    NodeIdentityFile again = open("c1", 3, 1);
+    assertThat(List.of(again.format(), again.level())).containsExactly(3, 3);
+    assertThat(again.isReady()).isTrue();
+    assertThat(again.identity()).isEqualTo(file.identity());
+  }
+
+  @Test
+  void foldersOfOtherFormatsAreRefusedAsSuchAndNotChanged() throws IOException {
+    for (String firstLine : List.of("flotilla-node 2", "flotilla-node 4 (of a newer one)")) {
+      String text = firstLine + "\ncluster c1\nnode 3\nincarnation 5\nstate ready\n";
+      text += "crc32c %08x\n".formatted(DiskFiles.crc32c(UTF_8.encode(text)));
+      DiskFiles.writeAtomically(disk, "IDENTITY", UTF_8.encode(text));
+      assertThatThrownBy(() -> open("c1", 3, 1))
+          .isInstanceOfSatisfying(
+              NodeIdentityException.class,
+              e -> assertThat(e.problem()).isEqualTo(NodeIdentityException.Problem.FORMAT));
+      assertThat(lines()).isEqualTo(text.lines().toList());
+    }
+  }
+
+  private List<String> lines() throws IOException {
+    return new String(disk.content("IDENTITY"), UTF_8).lines().toList();
   }
 
   @Test

@@ -40,6 +40,20 @@ final class LogFormatTest {
   }
 
   @Test
+  void aLogOfFormat2GoesOnInSegmentsOfVersion3OnceItsFolderIsRaised() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
+    try (WriteAheadLog log = Logs.open(disk)) {
+      log.create(5, base(6, 2)).append(List.of(entry(7, 3, "seven")));
+      log.sync();
+    }
+    LogIdentity raised = new LogIdentity(1, Logs.IDENTITY.incarnation(), 3);
+    try (WriteAheadLog log = WriteAheadLog.open(disk, "wal", raised, Logs.TINY)) {
+      assertThat(log.group(5).orElseThrow().lastIndex()).isEqualTo(7);
+    }
+    assertThat(disk.content("wal/0000000000000002.wal")[8]).isEqualTo((byte) 3);
+  }
+
+  @Test
   void segmentNamesSortLikeTheirNumbers() {
     assertThat(LogFormat.segmentName(255)).isEqualTo("00000000000000ff.wal");
     assertThat(LogFormat.sequenceOf("00000000000000ff.wal")).isEqualTo(255);

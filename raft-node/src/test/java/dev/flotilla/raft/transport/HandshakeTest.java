@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.raft.v1.Hello;
@@ -15,6 +16,36 @@ final class HandshakeTest {
     assertThat(validationError("x\n2026-01-01 ERROR forged"))
         .isEqualTo("node 2 belongs to no cluster, node 1 to cluster 'shop'");
     assertThat(validationError("x".repeat(1 << 20))).hasSizeLessThan(100);
+  }
+
+  @Test
+  void release01IsAcceptedUntilTheClusterHasALevelAboveIt() throws IOException {
+    Hello old = new Handshake(2, 9, "shop").greeting(1).toBuilder().clearNewestVersion().build();
+    handshake.level().raiseFormat(3);
+    assertThat(handshake.greeting(2).getProtocolVersion()).isEqualTo(2);
+    assertThat(handshake.accept(old, 2)).isEmpty();
+
+    handshake.level().raiseLevel(3);
+    assertThat(handshake.greeting(2).getProtocolVersion()).isEqualTo(3);
+    assertThat(handshake.isOutdated(old)).isTrue();
+    assertThat(handshake.accept(old, 2))
+        .contains("node 2 speaks protocol version 2, node 1 version 3");
+  }
+
+  @Test
+  void aNodeLearnsTheLevelFromItsOwnClusterOnly() throws IOException {
+    Handshake ahead = new Handshake(2, 9, "shop");
+    ahead.level().raiseLevel(3);
+    assertThat(ahead.accept(handshake.greeting(2), 1)).isEmpty();
+
+    Hello greeting = ahead.greeting(1);
+    assertThat(handshake.accept(greeting.toBuilder().setClusterId("bank").build(), 2)).isPresent();
+    assertThat(handshake.accept(greeting.toBuilder().setProtocolVersion(4).build(), 2)).isPresent();
+    assertThat(handshake.level().format()).isEqualTo(2);
+
+    assertThat(handshake.accept(greeting, 2)).isEmpty();
+    assertThat(handshake.level().format()).isEqualTo(3);
+    assertThat(handshake.level().level()).isEqualTo(3);
   }
 
   private String validationError(String cluster) {

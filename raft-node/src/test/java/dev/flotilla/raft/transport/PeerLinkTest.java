@@ -1,5 +1,7 @@
 package dev.flotilla.raft.transport;
 
+import dev.flotilla.proto.raft.v1.Hello;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.raft.v1.MessageBatch;
@@ -14,13 +16,13 @@ import org.junit.jupiter.api.Test;
 final class PeerLinkTest {
   private final EmbeddedChannel channel = new EmbeddedChannel();
   private final List<String> events = new ArrayList<>();
+  private final Handshake handshake = new Handshake(1, 101, "c1");
   private final PeerLink<MessageBatch> link =
       new PeerLink<>(
           2,
           new StreamType.Messages(),
           1 << 20,
-          new PeerLink.Shared(
-              new Handshake(1, 101, "c1"), new RecordingReceiver(), new TransportStats(), _ -> {}),
+          new PeerLink.Shared(handshake, new RecordingReceiver(), new TransportStats(), _ -> {}),
           () -> events.add("up"),
           () -> events.add("down"));
 
@@ -62,6 +64,19 @@ final class PeerLinkTest {
     open(false).receiveGreeting();
 
     assertThat(events).containsExactly("up", "down", "up");
+  }
+
+  @Test
+  void theStreamOfAnOldPeerEndsWhenTheLevelRises() throws IOException {
+    Hello old = new Handshake(2, 102, "c1").greeting(1).toBuilder().clearNewestVersion().build();
+    FakeCall call = open(false);
+    call.incoming.onNext(MessageBatch.newBuilder().setHello(old).build());
+    call.incoming.onNext(MessageBatch.getDefaultInstance());
+    assertThat(events).containsExactly("up");
+
+    handshake.level().raiseLevel(3);
+    call.incoming.onNext(MessageBatch.getDefaultInstance());
+    assertThat(events).containsExactly("up", "down");
   }
 
   private FakeCall open(boolean dialed) {

@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.server.upgrade.NodeFolder;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.server.ServerException;
@@ -19,18 +20,11 @@ import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
-import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.NioDisk;
-import dev.flotilla.raft.env.NodeIdentityException;
-import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.raft.env.RandomStreams;
 import dev.flotilla.raft.env.SystemClock;
 import dev.flotilla.raft.env.SystemStreams;
 import dev.flotilla.raft.fsm.StateStorageException;
-import dev.flotilla.raft.log.ForeignLogException;
-import dev.flotilla.raft.log.LogDamagedException;
-import dev.flotilla.raft.log.ReplicaDamagedException;
-import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.raft.transport.GrpcTransport;
 import dev.flotilla.raft.transport.NodeServer;
 import dev.flotilla.tls.Credentials;
@@ -88,10 +82,10 @@ public final class NodeInstance {
       lock = cleanup.add(lock(self));
       NioDisk disk = new NioDisk(self.directory());
       RandomStreams random = new SystemStreams();
-      NodeIdentityFile identity = identity(config, self, disk, random);
+      NodeFolder folder = NodeFolder.open(config, self, disk, random, shared.engines());
       GrpcTransport transport =
           new GrpcTransport(
-              self.id(), identity.identity().incarnation(), config.clusterId(), network);
+              self.id(), folder.incarnation(), config.clusterId(), network, folder.level());
       CuttableTransport cuttable = chaos ? new CuttableTransport(transport) : null;
       Layout layout = RingSlots.layout(config);
       StateMachines stateMachines = new StateMachines(config, shared, disk);
@@ -113,7 +107,7 @@ public final class NodeInstance {
       try {
         node = cleanup.add(RaftNode.start(options(config, self), env, replicas, fatal));
       } catch (IOException | UncheckedIOException | StateStorageException e) {
-        throw refused(self, e);
+        throw NodeFolder.refused(self, e);
       }
       meta = cleanup.add(new MetaConnection(layout, network));
       server =
@@ -160,43 +154,6 @@ public final class NodeInstance {
             tuning.timings().electionTimeoutMin().toMillis(),
             tuning.timings().electionTimeoutMax().toMillis(),
             tuning.limits().walBytes());
-  }
-
-  private static NodeIdentityFile identity(
-      ClusterConfig config, ClusterConfig.Node self, NioDisk disk, RandomStreams random) {
-    try {
-      return NodeIdentityFile.openOrCreate(
-          disk,
-          config.clusterId(),
-          self.id(),
-          random.stream("incarnation"),
-          NodeRecovery.DATA_FOLDERS);
-    } catch (IOException e) {
-      throw refused(self, e);
-    }
-  }
-
-  /** The error for data that is damaged or belongs to another node, and for a disk that fails. */
-  private static ServerException refused(ClusterConfig.Node self, Exception cause) {
-    LOG.error("event=node-refused node={}", self.name(), cause);
-    boolean untrusted =
-        cause instanceof LogDamagedException
-            || cause instanceof ReplicaDamagedException
-            || cause instanceof ForeignLogException
-            || cause instanceof NodeIdentityException;
-    String advice = "The disk under " + self.directory() + " failed. Look at the machine's log.";
-    if (untrusted) {
-      advice =
-          ("Its folder %s cannot be trusted. The other nodes have its data: move the folder away and"
-                  + " start %s again, and it rejoins its groups by itself.")
-              .formatted(self.directory(), self.name());
-    } else if (DiskFullException.isCauseOf(cause)) {
-      advice =
-          "There is no room left in %s. Free some space, and start again."
-              .formatted(self.directory());
-    }
-    return new ServerException(
-        Reason.STORAGE, self.name() + " does not start: " + cause.getMessage(), advice, cause);
   }
 
   private static DirectoryLock lock(ClusterConfig.Node self) throws IOException {

@@ -1,0 +1,57 @@
+package dev.flotilla.raft.transport;
+
+import dev.flotilla.proto.admin.v1.BalancerStatus;
+import dev.flotilla.proto.admin.v1.Program;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The balancers of a cluster are recorded nowhere, but each asks every node for its status at least
+ * every five seconds. This remembers who did. Thread-safe.
+ */
+final class RecentBalancers {
+  static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(12);
+  static final int MAX_BALANCERS = 64;
+  private static final int MAX_VERSION_CHARS = 40;
+
+  private record Seen(BalancerStatus balancer, long nanos) {}
+
+  private final LongSupplier nanoTime;
+
+  /** By address, the least recently seen first. */
+  private final SequencedMap<String, Seen> seen = new LinkedHashMap<>();
+
+  RecentBalancers(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  synchronized void asked(String address, StatusRequest request) {
+    // Release 0.1 does not say who asks. Its balancers follow the events, as do its commands that
+    // keep watching.
+    Program caller = request.getCaller();
+    if (request.hasCaller() ? !caller.getBalancer() : request.getEventsAfter() == 0) {
+      return;
+    }
+    String version = caller.getVersion();
+    BalancerStatus.Builder balancer = BalancerStatus.newBuilder().setAddress(address);
+    balancer
+        .getProgramBuilder()
+        .setVersion(version.substring(0, Math.min(version.length(), MAX_VERSION_CHARS)))
+        .setNewestLevel(caller.getNewestLevel())
+        .setBalancer(true);
+    seen.putLast(address, new Seen(balancer.build(), nanoTime.getAsLong()));
+    if (seen.size() > MAX_BALANCERS) {
+      seen.pollFirstEntry();
+    }
+  }
+
+  synchronized List<BalancerStatus> list() {
+    long now = nanoTime.getAsLong();
+    seen.values().removeIf(each -> now - each.nanos() > MEMORY_NANOS);
+    return seen.values().stream().map(Seen::balancer).toList();
+  }
+}

@@ -1,0 +1,32 @@
+package dev.flotilla.raft.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.proto.admin.v1.BalancerStatus;
+import dev.flotilla.proto.admin.v1.Program;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import org.junit.jupiter.api.Test;
+
+final class RecentBalancersTest {
+  private long nanos;
+  private final RecentBalancers balancers = new RecentBalancers(() -> nanos);
+
+  @Test
+  void balancersAreListedWhileTheyKeepAskingAndCommandsAreNot() {
+    StatusRequest following = StatusRequest.newBuilder().setEventsAfter(7).build();
+    Program.Builder program = Program.newBuilder().setNewestLevel(3);
+    balancers.asked("old", following);
+    balancers.asked("old command", following.toBuilder().setEventsAfter(0).build());
+    balancers.asked("new command", following.toBuilder().setCaller(program).build());
+    nanos += RecentBalancers.MEMORY_NANOS;
+    balancers.asked("new", StatusRequest.newBuilder().setCaller(program.setBalancer(true)).build());
+    assertThat(balancers.list()).map(BalancerStatus::getAddress).containsExactly("old", "new");
+    nanos++;
+    assertThat(balancers.list()).map(BalancerStatus::getAddress).containsExactly("new");
+
+    for (int i = 0; i < 1_000; i++) {
+      balancers.asked("port " + i, following);
+    }
+    assertThat(balancers.list()).hasSize(RecentBalancers.MAX_BALANCERS);
+  }
+}

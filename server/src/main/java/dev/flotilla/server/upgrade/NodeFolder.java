@@ -1,0 +1,108 @@
+package dev.flotilla.server.upgrade;
+
+import dev.flotilla.kv.engine.RocksDbResources;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.env.NodeIdentityException;
+import dev.flotilla.raft.env.NodeIdentityFile;
+import dev.flotilla.raft.env.NodeLevel;
+import dev.flotilla.raft.env.RandomStreams;
+import dev.flotilla.raft.log.ForeignLogException;
+import dev.flotilla.raft.log.LogDamagedException;
+import dev.flotilla.raft.log.ReplicaDamagedException;
+import dev.flotilla.raft.recovery.NodeRecovery;
+import dev.flotilla.server.ServerException;
+import dev.flotilla.server.config.ClusterConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's folder in a format that this version serves.
+ *
+ * @param incarnation drawn when the folder was created
+ */
+public record NodeFolder(long incarnation, NodeLevel level) {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeFolder.class);
+
+  /**
+   * Opens or creates the folder, whose lock the caller holds.
+   *
+   * <p>The folder of a new cluster has the newest format. Any other new folder may belong to a
+   * cluster that is being upgraded, so it keeps the way back open until it learns the level.
+   *
+   * @throws ServerException when the folder cannot be used
+   */
+  public static NodeFolder open(
+      ClusterConfig config,
+      ClusterConfig.Node self,
+      NioDisk disk,
+      RandomStreams random,
+      RocksDbResources engines) {
+    try {
+      NodeIdentityFile identity =
+          NodeIdentityFile.openOrCreate(
+              disk,
+              config.clusterId(),
+              self.id(),
+              random.stream("incarnation"),
+              NodeRecovery.DATA_FOLDERS,
+              config.bootstrap() ? Levels.NEWEST : Levels.V0_1);
+      return new NodeFolder(identity.identity().incarnation(), NodeLevel.of(disk, identity));
+    } catch (IOException e) {
+      throw refused(self, e);
+    }
+  }
+
+  /** Records the level that {@code meta} has. Call it before acting on what that level allows. */
+  public void follow(int clusterLevel) {
+    try {
+      level.raiseLevel(clusterLevel);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The error for a folder that cannot be used, with advice that is safe on all nodes at once. */
+  public static ServerException refused(ClusterConfig.Node self, Exception cause) {
+    LOG.error("event=node-refused node={}", self.name(), cause);
+    return new ServerException(
+        ServerException.Reason.STORAGE,
+        self.name() + " does not start: " + cause.getMessage(),
+        advice(self, cause),
+        cause);
+  }
+
+  private static String advice(ClusterConfig.Node self, Exception cause) {
+    if (cause instanceof NodeIdentityException refusal) {
+      return switch (refusal.problem()) {
+        case FORMAT ->
+            "Keep %s as it is, and start the version of Flotilla that wrote it."
+                .formatted(self.directory());
+        case OWNER ->
+            ("Keep %s as it is: it holds that node's data. Correct the cluster's name, the node's"
+                    + " id or its directory in the cluster file, or mount the right disk.")
+                .formatted(self.directory());
+        case DAMAGE -> adviceOnDamage(self);
+      };
+    }
+    if (cause instanceof LogDamagedException
+        || cause instanceof ReplicaDamagedException
+        || cause instanceof ForeignLogException) {
+      return adviceOnDamage(self);
+    }
+    return DiskFullException.isCauseOf(cause)
+        ? "There is no room left in %s. Make room without deleting anything in it, and start again."
+            .formatted(self.directory())
+        : "The disk under " + self.directory() + " failed. Look at the machine's log.";
+  }
+
+  private static String adviceOnDamage(ClusterConfig.Node self) {
+    return ("Its folder %s cannot be trusted. Only if flotilla status shows a leader on another"
+            + " node for every group of %s: move the folder away and start %s again, and it rejoins"
+            + " its groups by itself. Otherwise keep the folder: it may hold the last copy.")
+        .formatted(self.directory(), self.name(), self.name());
+  }
+}
