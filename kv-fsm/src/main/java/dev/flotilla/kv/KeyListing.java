@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.state.RecordKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.kv.v1.KeyInfo;
@@ -52,7 +53,11 @@ final class KeyListing {
     if (list.getMaxBytes() < 1 || list.getMaxBytes() > MAX_BYTES) {
       return invalid("a page has room for 1 to " + MAX_BYTES + " bytes");
     }
-    engine.scan(KeyCodec.ordered(range.start()), (key, _) -> collect(key));
+    ByteString end = range.end();
+    engine.scan(
+        KeyCodec.ordered(range.start()),
+        end == null ? RecordKeys.afterArea(KeyCodec.ORDERED) : KeyCodec.ordered(end),
+        (key, _) -> collect(key));
     for (ByteString name : truncated ? names.subList(0, names.size() - 1) : names) {
       if (!add(name)) {
         return result.setNextKey(name).build();
@@ -63,13 +68,9 @@ final class KeyListing {
 
   /** Collects keys only: a scan visitor must not read records. */
   private boolean collect(byte[] key) {
-    if (KeyCodec.slotOf(key) != KeyCodec.ORDERED) {
-      return false;
-    }
+
     ByteString name = KeyCodec.orderedKey(key);
-    if (!range.isBeforeEnd(name)) {
-      return false;
-    }
+
     names.add(name);
     nameBytes += name.size();
     truncated =

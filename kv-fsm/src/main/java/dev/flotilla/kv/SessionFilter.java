@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;
@@ -64,10 +65,8 @@ final class SessionFilter {
     int[] seen = {0};
     state.scanArea(
         KeyCodec.session(slot, 0, 0),
+        KeyCodec.data(slot, ByteString.EMPTY),
         (key, _) -> {
-          if (KeyCodec.typeOf(key) != KeyCodec.TYPE_SESSION) {
-            return false;
-          }
           set(slot, key);
           return ++seen[0] < BITS;
         });

@@ -43,10 +43,8 @@ final class Compaction {
     int limit = state.settings().step();
     state.scanArea(
         MvccKeys.event(state.removedRevision(), state.removedOffset()),
-        (key, record) ->
-            MvccKeys.revision(key) < state.compactRevision()
-                && events.add(new Found(key, record))
-                && events.size() < limit);
+        MvccKeys.event(state.compactRevision(), 0),
+        (key, record) -> events.add(new Found(key, record)) && events.size() < limit);
     for (Found event : events) {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());

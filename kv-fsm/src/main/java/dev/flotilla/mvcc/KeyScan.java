@@ -68,13 +68,12 @@ final class KeyScan {
       }
       return;
     }
+    ByteString end = interval.end();
     state.scanArea(
         MvccKeys.current(interval.start()),
-        (key, record) -> {
-          ByteString userKey = MvccKeys.userKeyOfCurrent(key);
-          return interval.isBeforeEnd(userKey)
-              && visitor.visit(userKey, VersionedValue.parse(record));
-        });
+        end == null ? null : MvccKeys.current(end),
+        (key, record) ->
+            visitor.visit(MvccKeys.userKeyOfCurrent(key), VersionedValue.parse(record)));
   }
 
   /** Some keys of a past state. */
@@ -111,11 +110,13 @@ final class KeyScan {
       keys = 0;
       bytes = 0;
       KeyInterval part = end == null ? interval : new KeyInterval(interval.start(), end);
-      PastCursor cursor = new PastCursor(part, MvccKeys.past(part.start(), 0, 0));
+      PastCursor cursor = new PastCursor(MvccKeys.past(part.start(), 0, 0));
+      ByteString last = part.end();
+      byte[] to = last == null ? null : MvccKeys.past(last, 0, 0);
       while (cursor.next != null) {
         byte[] from = cursor.next;
         cursor.next = null;
-        state.scanArea(from, cursor::visit);
+        state.scanArea(from, to, cursor::visit);
       }
       return cursor.end == null ? end : cursor.end;
     }
@@ -127,7 +128,6 @@ final class KeyScan {
 
     /** Finds, for each key, the first value that was replaced after the revision. */
     private final class PastCursor {
-      private final KeyInterval interval;
 
       /** Where to seek; null when the scan is over. */
       private byte @Nullable [] next;
@@ -139,16 +139,13 @@ final class KeyScan {
       private boolean decided;
       private int skipped;
 
-      PastCursor(KeyInterval interval, byte[] from) {
-        this.interval = interval;
+      PastCursor(byte[] from) {
         this.next = from;
       }
 
       boolean visit(byte[] recordKey, byte[] record) {
         ByteString visited = MvccKeys.userKeyOfPast(recordKey);
-        if (!interval.isBeforeEnd(visited)) {
-          return false;
-        }
+
         if (!visited.equals(key)) {
           key = visited;
           decided = false;

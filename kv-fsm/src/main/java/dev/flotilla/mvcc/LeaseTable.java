@@ -205,14 +205,12 @@ final class LeaseTable {
 
   /** The lease's keys from the given one on, in order. */
   private List<ByteString> keys(long id, ByteString from, int limit) {
-    byte[] all = MvccKeys.attachment(id, ByteString.EMPTY);
+
     List<ByteString> keys = new ArrayList<>();
     state.scanArea(
         MvccKeys.attachment(id, from),
-        (key, record) ->
-            MvccKeys.startsWith(key, all)
-                && keys.add(MvccKeys.userKeyOfAttachment(key))
-                && keys.size() < limit);
+        MvccKeys.afterAttachments(id),
+        (key, record) -> keys.add(MvccKeys.userKeyOfAttachment(key)) && keys.size() < limit);
     return keys;
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.mvcc;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordKeys;
@@ -56,6 +57,11 @@ final class MvccKeys {
     RecordKeys.putLong(key, AREA_BYTES, id);
     userKey.copyTo(key, AREA_BYTES + 8);
     return key;
+  }
+
+  /** The first key after all attachments of a lease; null if they end the area. */
+  static byte @Nullable [] afterAttachments(long id) {
+    return id == -1 ? null : attachment(id + 1, ByteString.EMPTY);
   }
 
   static ByteString userKeyOfAttachment(byte[] attachment) {
@@ -135,10 +141,5 @@ final class MvccKeys {
 
   private static ByteString rest(byte[] key, int from) {
     return UnsafeByteOperations.unsafeWrap(key, from, key.length - from);
-  }
-
-  static boolean startsWith(byte[] key, byte[] prefix) {
-    return key.length >= prefix.length
-        && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
   }
 }

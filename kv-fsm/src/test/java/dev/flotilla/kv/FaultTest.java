@@ -149,8 +149,8 @@ class FaultTest {
     }
 
     @Override
-    public void scan(byte[] from, Visitor visitor) {
-      engine.scan(from, visitor);
+    public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
+      engine.scan(from, to, visitor);
     }
 
     @Override

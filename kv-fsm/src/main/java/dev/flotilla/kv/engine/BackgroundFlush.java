@@ -17,14 +17,17 @@ final class BackgroundFlush implements Runnable {
 
   private final KvEngine engine;
   private final KvWrites writes;
+  private final long freedBytes;
   private final @Nullable Runnable durable;
   private final AtomicBoolean started = new AtomicBoolean();
   private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
   /**
+   * @param freedBytes see {@link KvEngine#freed}
    * @param durable called after a flush; null = no flush
    */
-  BackgroundFlush(KvEngine engine, KvWrites writes, @Nullable Runnable durable) {
+  BackgroundFlush(KvEngine engine, KvWrites writes, long freedBytes, @Nullable Runnable durable) {
+    this.freedBytes = freedBytes;
     this.engine = engine;
     this.writes = writes;
     this.durable = durable;
@@ -38,6 +41,7 @@ final class BackgroundFlush implements Runnable {
     }
     try {
       engine.write(writes);
+      engine.freed(freedBytes);
       if (durable != null) {
         flush(durable);
       }
@@ -98,6 +102,6 @@ final class BackgroundFlush implements Runnable {
 
   /** A new attempt of a failed write. */
   BackgroundFlush retry() {
-    return new BackgroundFlush(engine, writes, durable);
+    return new BackgroundFlush(engine, writes, freedBytes, durable);
   }
 }

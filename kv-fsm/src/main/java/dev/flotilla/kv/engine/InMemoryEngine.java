@@ -62,9 +62,9 @@ public final class InMemoryEngine implements KvEngine {
   }
 
   @Override
-  public void scan(byte[] from, Visitor visitor) {
+  public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
     checkOpen();
-    for (Map.Entry<byte[], byte[]> entry : entries.tailMap(from, true).entrySet()) {
+    for (Map.Entry<byte[], byte[]> entry : MergingIterator.range(entries, from, to).entrySet()) {
       if (!visitor.visit(entry.getKey(), entry.getValue())) {
         return;
       }

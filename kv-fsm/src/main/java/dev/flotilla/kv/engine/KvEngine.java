@@ -36,10 +36,46 @@ public interface KvEngine extends AutoCloseable {
   byte @Nullable [] get(byte[] key);
 
   /**
-   * Visits entries from a key (inclusive) on, until the visitor returns false. The visitor must not
+   * Visits the entries in {@code [from, to)}, until the visitor returns false. The visitor must not
    * write to the engine.
+   *
+   * <p>Give the closest bound that is known: to find the next entry, a scan passes all deletion
+   * markers up to the bound.
+   *
+   * @param to null = no bound
    */
-  void scan(byte[] from, Visitor visitor);
+  void scan(byte[] from, byte @Nullable [] to, Visitor visitor);
+
+  /** Visits entries from a key (inclusive) on, until the visitor returns false. */
+  default void scan(byte[] from, Visitor visitor) {
+    scan(from, null, visitor);
+  }
+
+  /** How many deletion markers scans have passed so far. A visitor may ask. */
+  default long skippedMarkers() {
+    return 0;
+  }
+
+  /**
+   * Tells the engine that earlier writes have deleted records of about this size, or made them
+   * smaller. A delete alone does not show how much space a compaction would give back.
+   */
+  default void freed(long bytes) {}
+
+  /** Starts to give back the disk space of all deleted and replaced records. */
+  default void reclaimSpace() {}
+
+  /** May be called from any thread. */
+  default Usage usage() {
+    return new Usage(0, false, 0);
+  }
+
+  /**
+   * @param diskBytes size of the engine's tables
+   * @param reclaiming whether the work of {@link #reclaimSpace} is unfinished
+   * @param readSteps records and deletion markers that reads have passed since the start
+   */
+  record Usage(long diskBytes, boolean reclaiming, long readSteps) {}
 
   /** Applies all operations atomically. */
   void write(KvWrites writes);

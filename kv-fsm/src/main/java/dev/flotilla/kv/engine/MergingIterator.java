@@ -1,5 +1,6 @@
 package dev.flotilla.kv.engine;
 
+import java.util.NavigableMap;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
@@ -13,10 +14,13 @@ import org.jspecify.annotations.Nullable;
 public final class MergingIterator {
   private final Iterator<Map.Entry<byte[], byte[]>> upper;
   private final KvEngine.Visitor visitor;
+  private final Runnable onMarker;
   private Map.@Nullable Entry<byte[], byte[]> next;
   private boolean continueScan = true;
 
-  private MergingIterator(Iterator<Map.Entry<byte[], byte[]>> upper, KvEngine.Visitor visitor) {
+  private MergingIterator(
+      Iterator<Map.Entry<byte[], byte[]>> upper, KvEngine.Visitor visitor, Runnable onMarker) {
+    this.onMarker = onMarker;
     this.upper = upper;
     this.visitor = visitor;
     advance();
@@ -32,9 +36,27 @@ public final class MergingIterator {
       Iterator<Map.Entry<byte[], byte[]>> upper,
       Consumer<KvEngine.Visitor> lower,
       KvEngine.Visitor visitor) {
-    MergingIterator merge = new MergingIterator(upper, visitor);
+    scan(upper, lower, visitor, () -> {});
+  }
+
+  /** The same, and calls {@code onMarker} for each deleted key of the upper source. */
+  static void scan(
+      Iterator<Map.Entry<byte[], byte[]>> upper,
+      Consumer<KvEngine.Visitor> lower,
+      KvEngine.Visitor visitor,
+      Runnable onMarker) {
+    MergingIterator merge = new MergingIterator(upper, visitor, onMarker);
     lower.accept(merge::visitLower);
     merge.rest();
+  }
+
+  /** The entries in {@code [from, to)}; a null bound is none. */
+  public static NavigableMap<byte[], byte[]> range(
+      NavigableMap<byte[], byte[]> entries, byte[] from, byte @Nullable [] to) {
+    if (to == null) {
+      return entries.tailMap(from, true);
+    }
+    return entries.subMap(from, true, Arrays.compareUnsigned(from, to) < 0 ? to : from, false);
   }
 
   private boolean visitLower(byte[] key, byte[] value) {
@@ -59,7 +81,9 @@ public final class MergingIterator {
   }
 
   private void visitUpper(Map.Entry<byte[], byte[]> entry) {
-    if (!KvEngine.isAbsent(entry.getValue())) {
+    if (KvEngine.isAbsent(entry.getValue())) {
+      onMarker.run();
+    } else {
       continueScan = visitor.visit(entry.getKey(), entry.getValue());
     }
     advance();

@@ -51,6 +51,7 @@ final class RocksDatabase implements AutoCloseable {
   final ReadOptions readOptions;
   final WriteOptions writeOptions;
   final FlushOptions flushOptions;
+  final RocksDbReclaimer reclaimer;
 
   private RocksDatabase(Path folder, boolean create, RocksDbResources resources)
       throws RocksDBException {
@@ -63,6 +64,9 @@ final class RocksDatabase implements AutoCloseable {
       // blocked write would wait forever and prevent the next flush.
       writeOptions = opened(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);
       flushOptions = opened(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
+      reclaimer = opened(new RocksDbReclaimer(db, folder));
+      resources.reclaimers().add(reclaimer);
+      handles.push(() -> resources.reclaimers().remove(reclaimer));
       opened = true;
     } finally {
       if (!opened) {

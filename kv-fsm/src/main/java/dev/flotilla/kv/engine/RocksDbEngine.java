@@ -1,5 +1,7 @@
 package dev.flotilla.kv.engine;
 
+import org.rocksdb.ReadOptions;
+import java.util.Arrays;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.FileTree;
@@ -13,6 +15,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.PerfContext;
+import org.rocksdb.PerfLevel;
+import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.slf4j.Logger;
@@ -42,7 +47,8 @@ public final class RocksDbEngine implements KvEngine {
   private final String directory;
   private final RocksDbResources resources;
   private final EngineFolders folders;
-  private RocksDatabase database;
+  private volatile RocksDatabase database;
+  private long skippedMarkers;
   private boolean closed;
 
   /**
@@ -82,17 +88,52 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   @Override
-  public void scan(byte[] from, Visitor visitor) {
+  public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
     checkOpen();
-    try (RocksIterator iterator = database.db.newIterator(database.readOptions)) {
+    if (to != null && Arrays.compareUnsigned(from, to) >= 0) {
+      return;
+    }
+    // RocksDB counts per thread.
+    database.db.setPerfLevel(PerfLevel.ENABLE_COUNT);
+    try (PerfContext counters = database.db.getPerfContext();
+        Slice bound = to == null ? null : new Slice(to);
+        ReadOptions options =
+            bound == null ? new ReadOptions() : new ReadOptions().setIterateUpperBound(bound);
+        RocksIterator iterator = database.db.newIterator(options)) {
+      long offset = skippedMarkers - counters.getInternalDeleteSkippedCount();
       iterator.seek(from);
-      while (iterator.isValid() && visitor.visit(iterator.key(), iterator.value())) {
+      while (true) {
+        skippedMarkers = offset + counters.getInternalDeleteSkippedCount();
+        if (!iterator.isValid() || !visitor.visit(iterator.key(), iterator.value())) {
+          break;
+        }
         iterator.next();
       }
       iterator.status();
     } catch (RocksDBException e) {
       throw failed("cannot scan", e);
     }
+  }
+
+  @Override
+  public long skippedMarkers() {
+    return skippedMarkers;
+  }
+
+  @Override
+  public void freed(long bytes) {
+    database.reclaimer.freed(bytes);
+  }
+
+  @Override
+  public void reclaimSpace() {
+    database.reclaimer.request();
+  }
+
+  @Override
+  public Usage usage() {
+    RocksDbReclaimer reclaimer = database.reclaimer;
+    return new Usage(reclaimer.diskBytes(), reclaimer.isRequested(), 0);
   }
 
   @Override

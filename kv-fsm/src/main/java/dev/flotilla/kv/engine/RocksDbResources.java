@@ -1,5 +1,7 @@
 package dev.flotilla.kv.engine;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.rocksdb.Cache;
 import org.rocksdb.Env;
 import org.rocksdb.LRUCache;
@@ -37,6 +39,7 @@ public final class RocksDbResources implements AutoCloseable {
   private final Env env;
   private final Cache cache;
   private final WriteBufferManager writeBufferManager;
+  private final Set<RocksDbReclaimer> reclaimers = ConcurrentHashMap.newKeySet();
 
   public RocksDbResources() {
     this(Options.DEFAULT);
@@ -53,6 +56,25 @@ public final class RocksDbResources implements AutoCloseable {
     env.lowerThreadPoolCPUPriority(Priority.LOW);
     cache = new LRUCache(options.cacheBytes());
     writeBufferManager = new WriteBufferManager(options.memtableBytes(), cache);
+  }
+
+  /**
+   * Gives back the disk space of deleted records, in each engine that has enough of them. Blocks.
+   * Call it every few seconds.
+   */
+  public void reclaimSpace() {
+    reclaimers.forEach(RocksDbReclaimer::run);
+  }
+
+  /**
+   * Does the work that {@link KvEngine#reclaimSpace} has asked for. Blocks; cheap if there is none.
+   */
+  public void reclaimRequestedSpace() {
+    reclaimers.stream().filter(RocksDbReclaimer::isRequested).forEach(RocksDbReclaimer::run);
+  }
+
+  Set<RocksDbReclaimer> reclaimers() {
+    return reclaimers;
   }
 
   Options options() {

@@ -229,12 +229,12 @@ final class WriteBackCache {
   }
 
   /**
-   * Iterates over all unwritten records, and some written ones, from a key on in the order of the
-   * keys. Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change
+   * Iterates over all unwritten records, and some written ones, in {@code [from, to)} in the order
+   * of the keys. Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change
    * meanwhile.
    */
-  Iterator<Map.Entry<byte[], byte[]>> unwrittenFrom(byte[] from) {
-    return new InOrder(from);
+  Iterator<Map.Entry<byte[], byte[]>> unwritten(byte[] from, byte @Nullable [] to) {
+    return new InOrder(from, to);
   }
 
   private void append(byte[] key, long hash, byte[] value, int capacity, boolean isUnwritten) {
@@ -330,12 +330,14 @@ final class WriteBackCache {
   /** Iterates over the existing key prefixes and sorts the few records of each. */
   private final class InOrder implements Iterator<Map.Entry<byte[], byte[]>> {
     private final byte[] from;
+    private final byte @Nullable [] to;
     private final List<Map.Entry<byte[], byte[]>> records = new ArrayList<>();
     private int next;
     private int nextPrefix;
 
-    InOrder(byte[] from) {
+    InOrder(byte[] from, byte @Nullable [] to) {
       this.from = from;
+      this.to = to;
       nextPrefix = CacheRecord.prefix(from);
       advance();
     }
@@ -367,6 +369,9 @@ final class WriteBackCache {
           return;
         }
         int prefix = active < 0 || frozen >= 0 && frozen < active ? frozen : active;
+        if (to != null && prefix > CacheRecord.prefix(to)) {
+          return;
+        }
         collect(prefix);
         nextPrefix = prefix + 1;
       }
@@ -380,6 +385,7 @@ final class WriteBackCache {
         if (CacheRecord.prefix(buffer, offset) == prefix) {
           byte[] key = CacheRecord.key(buffer, offset);
           if (Arrays.compareUnsigned(key, from) >= 0
+              && (to == null || Arrays.compareUnsigned(key, to) < 0)
               && locate(key, XXH3.hashBytesToLong(key)) == position) {
             records.add(new SimpleImmutableEntry<>(key, CacheRecord.value(buffer, offset)));
           }

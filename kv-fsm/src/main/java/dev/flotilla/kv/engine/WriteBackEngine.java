@@ -1,5 +1,9 @@
 package dev.flotilla.kv.engine;
 
+import java.util.concurrent.atomic.LongAdder;
+import java.util.Iterator;
+import java.util.function.Consumer;
+import java.util.Map;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import java.util.Arrays;
@@ -26,6 +30,9 @@ public final class WriteBackEngine implements KvEngine {
   /** Approximate overhead of an entry in the tree. */
   private static final int TREE_ENTRY_BYTES = 100;
 
+  /** Deletes of this many bytes go to the engine at once: an idle group would keep them forever. */
+  private static final int FREED_BYTES_PER_WRITE = 4 << 20;
+
   private final KvEngine engine;
   private final Executor executor;
   private final int scannedPrefix;
@@ -39,6 +46,16 @@ public final class WriteBackEngine implements KvEngine {
   private NavigableMap<byte[], byte[]> frozenTree = newTree();
 
   private long treeBytes;
+
+  private final SparseRanges sparse = new SparseRanges(new Layers());
+
+  /** What the unwritten records free in the engine. */
+  private long freedBytes;
+
+  /** Deletion markers that scans have passed in memory. */
+  private long skippedMarkers;
+
+  private final LongAdder readSteps = new LongAdder();
 
   /** The write to the engine in progress, or null. */
   private @Nullable BackgroundFlush backgroundWrite;
@@ -66,6 +83,7 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public byte @Nullable [] get(byte[] key) {
     checkOpen();
+    readSteps.increment();
     byte[] cached = isScanned(key) ? inTrees(key) : cache.get(key);
     if (cached != null) {
       return KvEngine.isAbsent(cached) ? null : cached;
@@ -93,24 +111,48 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
-  public void scan(byte[] from, Visitor visitor) {
+  public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
     checkOpen();
-    MergingIterator.scan(
-        tree.tailMap(from, true).entrySet().iterator(),
-        aboveFrozen -> scanFrozenTree(from, aboveFrozen),
-        visitor);
+    long markers = skippedMarkers();
+    sparse.scan(from, to, visitor);
+    readSteps.add(1 + skippedMarkers() - markers);
   }
 
-  private void scanFrozenTree(byte[] from, Visitor visitor) {
-    MergingIterator.scan(
-        frozenTree.tailMap(from, true).entrySet().iterator(),
-        aboveCache -> scanCache(from, aboveCache),
-        visitor);
+  @Override
+  public long skippedMarkers() {
+    return skippedMarkers + engine.skippedMarkers();
   }
 
-  private void scanCache(byte[] from, Visitor visitor) {
-    MergingIterator.scan(
-        cache.unwrittenFrom(from), aboveEngine -> engine.scan(from, aboveEngine), visitor);
+  @Override
+  public void freed(long bytes) {
+    freedBytes += bytes;
+    if (freedBytes >= FREED_BYTES_PER_WRITE) {
+      unlessDiskIsFull(() -> {
+        awaitBackgroundWrite();
+        startBackgroundWrite();
+      });
+    }
+  }
+
+  @Override
+  public void reclaimSpace() {
+    checkOpen();
+    unlessDiskIsFull(this::writeAll);
+    engine.reclaimSpace();
+  }
+
+  private static void unlessDiskIsFull(Runnable write) {
+    try {
+      write.run();
+    } catch (NoSpaceException _) {
+      // The records are kept. The next write tries again, and reports the full disk.
+    }
+  }
+
+  @Override
+  public Usage usage() {
+    Usage below = engine.usage();
+    return new Usage(below.diskBytes(), below.reclaiming(), readSteps.sum());
   }
 
   @Override
@@ -134,6 +176,7 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   private void buffer(byte[] key, byte[] value) {
+    sparse.written(key, value);
     if (!isScanned(key)) {
       cache.put(key, value);
       return;
@@ -149,7 +192,10 @@ public final class WriteBackEngine implements KvEngine {
   private void writeThrough(KvWrites writes) {
     writeAll();
     engine.write(writes);
-    writes.replay((key, _) -> cache.forget(key));
+    writes.replay((key, value) -> {
+      cache.forget(key);
+      sparse.written(key, value);
+    });
   }
 
   @Override
@@ -193,6 +239,8 @@ public final class WriteBackEngine implements KvEngine {
     backgroundWrite = null;
     flushCallback = null;
     cache.clear();
+    sparse.clear();
+    freedBytes = 0;
     tree = newTree();
     frozenTree = newTree();
     treeBytes = 0;
@@ -218,7 +266,9 @@ public final class WriteBackEngine implements KvEngine {
     frozenTree = tree;
     tree = newTree();
     treeBytes = 0;
-    backgroundWrite = new BackgroundFlush(engine, new Frozen(segment, frozenTree), flushCallback);
+    backgroundWrite =
+        new BackgroundFlush(engine, new Frozen(segment, frozenTree), freedBytes, flushCallback);
+    freedBytes = 0;
     flushCallback = null;
     executor.execute(backgroundWrite);
   }
@@ -269,6 +319,37 @@ public final class WriteBackEngine implements KvEngine {
   private void checkOpen() {
     if (closed) {
       throw new IllegalStateException("the store is closed");
+    }
+  }
+
+  /** The trees, the cache and the engine as one store. */
+  private final class Layers implements SparseRanges.Source {
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+      return WriteBackEngine.this.get(key);
+    }
+
+    @Override
+    public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
+      Consumer<Visitor> stored = above -> engine.scan(from, to, above);
+      Consumer<Visitor> cached = over(cache.unwritten(from, to), stored);
+      Consumer<Visitor> frozen =
+          over(MergingIterator.range(frozenTree, from, to).entrySet().iterator(), cached);
+      over(MergingIterator.range(tree, from, to).entrySet().iterator(), frozen)
+          .accept((key, value) -> {
+            readSteps.increment();
+            return visitor.visit(key, value);
+          });
+    }
+
+    private Consumer<Visitor> over(
+        Iterator<Map.Entry<byte[], byte[]>> upper, Consumer<Visitor> lower) {
+      return visitor -> MergingIterator.scan(upper, lower, visitor, () -> skippedMarkers++);
+    }
+
+    @Override
+    public long skippedMarkers() {
+      return WriteBackEngine.this.skippedMarkers();
     }
   }
 

@@ -175,6 +175,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     failed = false;
   }
 
+  /** What the engine takes and does; may be called from any thread. */
+  public final KvEngine.Usage engineUsage() {
+    return engine.usage();
+  }
+
   @Override
   public final long clockMillis() {
     return state.clockMillis();

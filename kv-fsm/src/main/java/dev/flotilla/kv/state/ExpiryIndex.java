@@ -59,6 +59,7 @@ public final class ExpiryIndex {
     floorMillis = Long.MAX_VALUE;
     staged.scanArea(
         RecordKeys.expiry(from, EMPTY),
+        null,
         (key, value) -> {
           long atMillis = RecordKeys.expiryMillis(key);
           floorMillis = Math.min(floorMillis, atMillis);

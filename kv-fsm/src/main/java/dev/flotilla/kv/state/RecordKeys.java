@@ -1,5 +1,6 @@
 package dev.flotilla.kv.state;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
 
 /**
@@ -50,6 +51,11 @@ public final class RecordKeys {
 
   public static int area(byte[] key) {
     return (key[0] & 0xFF) << 8 | (key[1] & 0xFF);
+  }
+
+  /** The first key after an area; null after the last one. */
+  public static byte @Nullable [] afterArea(int area) {
+    return area == GROUP ? null : allocate(area + 1, 0);
   }
 
   /** A key that begins with the area and has room for more bytes. */

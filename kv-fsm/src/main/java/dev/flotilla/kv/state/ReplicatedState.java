@@ -85,7 +85,16 @@ public abstract class ReplicatedState {
 
   /** Visits the records from a key (inclusive) to the end of its {@linkplain RecordKeys area}. */
   public final void scanArea(byte[] from, KvEngine.Visitor visitor) {
-    staged.scanArea(from, visitor);
+    staged.scanArea(from, null, visitor);
+  }
+
+  /**
+   * Visits the records in {@code [from, to)}, which must lie in one area.
+   *
+   * @param to null = the end of the area
+   */
+  public final void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
+    staged.scanArea(from, to, visitor);
   }
 
   /**
@@ -98,6 +107,10 @@ public abstract class ReplicatedState {
   public final long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
     long change = StateDigest.change(key, before, after);
     digest += change;
+    if (before != null) {
+      staged.free(
+          after == null ? key.length + before.length : Math.max(0, before.length - after.length));
+    }
     if (after != null) {
       staged.put(key, after);
     } else {

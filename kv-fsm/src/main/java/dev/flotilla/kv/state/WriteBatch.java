@@ -32,6 +32,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   private final List<byte @Nullable []> changedValues = new ArrayList<>();
   private boolean marked;
+  private long freedBytes;
 
   WriteBatch(KvEngine engine) {
     this.engine = engine;
@@ -77,13 +78,22 @@ public final class WriteBatch implements KvEngine.KvWrites {
     mark();
   }
 
-  /** Visits engine and staged entries merged, from a key (inclusive) to the end of its area. */
-  void scanArea(byte[] from, KvEngine.Visitor visitor) {
-    int area = RecordKeys.area(from);
+  /**
+   * Visits engine and staged entries merged, from a key (inclusive) on.
+   *
+   * @param to exclusive; null = the end of the key's area
+   */
+  void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
+    byte[] end = to != null ? to : RecordKeys.afterArea(RecordKeys.area(from));
     MergingIterator.scan(
-        areaOf(from).tailMap(from, true).entrySet().iterator(),
-        lower -> engine.scan(from, lower),
-        (key, value) -> RecordKeys.area(key) == area && visitor.visit(key, value));
+        MergingIterator.range(areaOf(from), from, end).entrySet().iterator(),
+        lower -> engine.scan(from, end, lower),
+        visitor);
+  }
+
+  /** Notes that the staged changes make this much stored data obsolete. */
+  void free(long bytes) {
+    freedBytes += bytes;
   }
 
   @Override
@@ -103,10 +113,12 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   void commit() {
     engine.write(this);
+    engine.freed(freedBytes);
     discard();
   }
 
   void discard() {
+    freedBytes = 0;
     marked = false;
     changedKeys.clear();
     changedValues.clear();

@@ -204,7 +204,7 @@ final class WriteBackCacheTest {
       Map<String, byte @Nullable []> model) {
     NavigableMap<String, byte[]> seen = new TreeMap<>();
     cache
-        .unwrittenFrom(bytes(from))
+        .unwritten(bytes(from), null)
         .forEachRemaining(entry -> {
           String key = new String(entry.getKey(), StandardCharsets.UTF_8);
           assertThat(seen.isEmpty() || seen.lastKey().compareTo(key) < 0).isTrue();
@@ -287,7 +287,7 @@ final class WriteBackCacheTest {
     cache.put(bytes("a"), bytes("1"));
     cache.clear();
     assertThat(cache.get(bytes("a"))).isNull();
-    assertThat(cache.unwrittenFrom(bytes("")).hasNext()).isFalse();
+    assertThat(cache.unwritten(bytes(""), null).hasNext()).isFalse();
     assertThat(cache.hasUnwritten()).isFalse();
   }
 

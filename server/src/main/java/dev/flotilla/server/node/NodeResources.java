@@ -1,5 +1,7 @@
 package dev.flotilla.server.node;
 
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.server.config.ClusterConfig;
@@ -18,10 +20,15 @@ import java.util.concurrent.TimeUnit;
  * threads. Close it after the last node.
  *
  * @param flushes runs the background flushes of the replicas' write-back caches
+ * @param reclaims gives back the disk space of deleted records
  * @param bytesPerShare heap for each share of the write-back caches
  */
 public record NodeResources(
-    Network network, RocksDbResources engines, ExecutorService flushes, long bytesPerShare)
+    Network network,
+    RocksDbResources engines,
+    ExecutorService flushes,
+    ExecutorService reclaims,
+    long bytesPerShare)
     implements AutoCloseable {
 
   /** All write-back caches together get 1/HEAP_PART of the heap, as do all change histories. */
@@ -48,10 +55,12 @@ public record NodeResources(
     List<ClusterConfig.Group> replicas =
         nodes.stream().flatMap(node -> config.groupsOf(node).stream()).toList();
     int shares = replicas.stream().mapToInt(NodeResources::shares).sum();
+    RocksDbResources engines = new RocksDbResources();
     return new NodeResources(
         new Network(threads),
-        new RocksDbResources(),
+        engines,
         flushes(Math.max(1, replicas.size())),
+        reclaims(engines),
         Runtime.getRuntime().maxMemory() / HEAP_PART / Math.max(1, shares));
   }
 
@@ -83,10 +92,22 @@ public record NodeResources(
         new ThreadPoolExecutor.DiscardPolicy()); // a replica that needs the flush runs it itself
   }
 
+  private static ExecutorService reclaims(RocksDbResources engines) {
+    ScheduledExecutorService thread =
+        Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("state-reclaimer").factory());
+    var _ = thread.scheduleWithFixedDelay(engines::reclaimSpace, 1, 15, TimeUnit.SECONDS);
+    var _ =
+        thread.scheduleWithFixedDelay(
+            engines::reclaimRequestedSpace, 0, 250, TimeUnit.MILLISECONDS);
+    return thread;
+  }
+
   @Override
   public void close() {
     network.close();
     flushes.close();
+    reclaims.close();
     engines.close();
   }
 }

@@ -1,0 +1,144 @@
+package dev.flotilla.kv.engine;
+
+import org.rocksdb.RocksDB;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.io.IOException;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+import org.rocksdb.RocksDBException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+import java.nio.file.Files;
+import org.slf4j.Logger;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.LiveFileMetaData;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Gives back the disk space of one database's deleted and replaced records. RocksDB compacts only
+ * when writes fill a level, so after the last delete it would keep the space forever.
+ *
+ * <p>The whole database is rewritten when about a third of it may be garbage. That limits the disk
+ * to one and a half times the live data, and the work to three times what was written or deleted.
+ * Thread-safe.
+ */
+final class RocksDbReclaimer implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RocksDbReclaimer.class);
+  private static final int GARBAGE_DIVISOR = 3;
+  private static final long MIN_GARBAGE_BYTES = 1 << 20;
+
+  /** RocksDB deletes the input of a compaction when it has written at most about this much. */
+  private static final long MAX_STEP_BYTES = 512L << 20;
+
+  private final RocksDB db;
+  private final Path folder;
+  private final CompactRangeOptions options =
+      new CompactRangeOptions()
+          .setExclusiveManualCompaction(false)
+          .setAllowWriteStall(true)
+          // Otherwise a table that merely moves to the last level keeps its deletion markers.
+          .setBottommostLevelCompaction(
+              CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
+          .setCanceled(false);
+
+  private final AtomicLong freedBytes = new AtomicLong();
+  private final AtomicLong requests = new AtomicLong();
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  /** Held while the database is used, so that it is not closed meanwhile. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private volatile long answeredRequests;
+  private volatile long diskBytes;
+
+  RocksDbReclaimer(RocksDB db, Path folder) {
+    this.db = db;
+    this.folder = folder;
+    // What was freed before the start is unknown. Assume that each marker hides a large record.
+    long markers = 0;
+    long recordBytes = 0;
+    List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
+    for (LiveFileMetaData table : tables) {
+      markers += table.numDeletions();
+      recordBytes = Math.max(recordBytes, table.size() / Math.max(1, table.numEntries()));
+    }
+    diskBytes = size(tables);
+    freedBytes.set(Math.min(diskBytes, markers * recordBytes));
+  }
+
+  void freed(long bytes) {
+    freedBytes.addAndGet(bytes);
+  }
+
+  /** Asks for a compaction, however little it gives back. */
+  void request() {
+    requests.incrementAndGet();
+  }
+
+  boolean isRequested() {
+    return answeredRequests < requests.get();
+  }
+
+  /** As of the last {@link #run}. */
+  long diskBytes() {
+    return diskBytes;
+  }
+
+  /** Compacts if that was requested or is worth it. Blocks until the compaction has ended. */
+  void run() {
+    lock.lock();
+    try {
+      if (!closed.get()) {
+        compactIfDue();
+      }
+    } catch (RocksDBException | IOException e) {
+      // A broken disk also fails the next write, which stops the node.
+      if (!closed.get()) {
+        LOG.warn("event=space-not-reclaimed store={}: {}", folder, e.toString());
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void compactIfDue() throws RocksDBException, IOException {
+    long seenRequests = requests.get();
+    long freed = freedBytes.get();
+    List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
+    diskBytes = size(tables);
+    // A record above the last level may replace an older one.
+    int last = tables.stream().mapToInt(LiveFileMetaData::level).max().orElse(0);
+    long above = size(tables.stream().filter(table -> last == 0 || table.level() < last).toList());
+    boolean worthIt = freed + above >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
+    if ((worthIt || seenRequests > answeredRequests) && hasRoomFor(diskBytes - freed)) {
+      db.compactRange(db.getDefaultColumnFamily(), null, null, options);
+      freedBytes.addAndGet(-freed);
+      diskBytes = size(db.getLiveFilesMetaData());
+      answeredRequests = seenRequests;
+    }
+  }
+
+  /** A compaction that fills the disk would stop all writes. */
+  private boolean hasRoomFor(long liveBytes) throws IOException {
+    return Files.getFileStore(folder).getUsableSpace()
+        > Math.clamp(liveBytes, MIN_GARBAGE_BYTES, MAX_STEP_BYTES);
+  }
+
+  private static long size(List<LiveFileMetaData> tables) {
+    return tables.stream().mapToLong(LiveFileMetaData::size).sum();
+  }
+
+  /** Cancels a running compaction and waits for its end. */
+  @Override
+  public void close() {
+    if (closed.compareAndSet(false, true)) {
+      options.setCanceled(true);
+      lock.lock();
+      try {
+        options.close();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+}

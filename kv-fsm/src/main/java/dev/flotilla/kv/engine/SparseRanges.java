@@ -1,0 +1,201 @@
+package dev.flotilla.kv.engine;
+
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import java.util.NavigableMap;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Remembers key ranges in which a scan has passed many deletion markers, each with the few keys
+ * that exist in it. Later scans look those keys up and jump over the range. So the head of a queue,
+ * or the prefix of a busy lock, costs the same however many keys were deleted there, even before a
+ * compaction removes the markers.
+ *
+ * <p>Every existing key of a remembered range is in its set. Forgetting a range is always safe.
+ */
+final class SparseRanges {
+  /** A part of a scan is remembered if it has passed this many markers. */
+  private static final int MIN_MARKERS = 32;
+
+  /** A part of a scan ends after this many keys. */
+  private static final int PART_KEYS = 64;
+
+  private static final int MAX_KEYS = 2 * PART_KEYS;
+  private static final int MAX_BYTES = 1 << 20;
+
+  /** Approximate overhead of a key in a tree. */
+  private static final int ENTRY_BYTES = 64;
+
+  /** The store that the ranges describe. */
+  interface Source {
+    byte @Nullable [] get(byte[] key);
+
+    void scan(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor);
+
+    long skippedMarkers();
+  }
+
+  private static final class Range {
+    private final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+    private byte[] end;
+
+    Range(byte[] end) {
+      this.end = end;
+    }
+  }
+
+  private final Source source;
+
+  /** By their first key. They do not overlap. */
+  private final NavigableMap<byte[], Range> ranges = new TreeMap<>(Arrays::compareUnsigned);
+
+  private long bytes;
+
+  SparseRanges(Source source) {
+    this.source = source;
+  }
+
+  /** Must be called for every key that is written or deleted. */
+  void written(byte[] key, byte[] value) {
+    Map.Entry<byte[], Range> found = containing(key);
+    if (found == null) {
+      return;
+    }
+    Range range = found.getValue();
+    if (KvEngine.isAbsent(value)) {
+      bytes -= range.keys.remove(key) ? sizeOf(key) : 0;
+    } else if (range.keys.add(key)) {
+      bytes += sizeOf(key);
+      if (range.keys.size() > MAX_KEYS) {
+        keepEmptyBeginning(found.getKey(), range);
+      }
+      limitMemory();
+    }
+  }
+
+  private void keepEmptyBeginning(byte[] start, Range range) {
+    bytes += sizeOf(range.keys.first()) - sizeOf(range.end);
+    range.end = range.keys.first();
+    range.keys.forEach(key -> bytes -= sizeOf(key));
+    range.keys.clear();
+    if (Arrays.equals(start, range.end)) {
+      ranges.remove(start);
+      bytes -= 2 * sizeOf(start);
+    }
+  }
+
+  void clear() {
+    ranges.clear();
+    bytes = 0;
+  }
+
+  /** As {@link KvEngine#scan}, but the visitor must not scan. */
+  void scan(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
+    byte[] at = from;
+    while (at != null && isBefore(at, to)) {
+      Map.Entry<byte[], Range> known = containing(at);
+      at = known == null ? walk(at, to, visitor) : lookUp(known.getValue(), at, to, visitor);
+    }
+  }
+
+  /** Returns where the scan continues; null = it is over. */
+  private byte @Nullable [] lookUp(
+      Range range, byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
+    for (byte[] key : range.keys.tailSet(from, true)) {
+      if (!isBefore(key, to) || !visitor.visit(key, Objects.requireNonNull(source.get(key)))) {
+        return null;
+      }
+    }
+    return range.end;
+  }
+
+  /** Scans up to the next remembered range. Returns where the scan continues; null = it is over. */
+  private byte @Nullable [] walk(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
+    byte[] next = ranges.higherKey(from);
+    byte[] end = next != null && isBefore(next, to) ? next : to;
+    Walk walk = new Walk(from, visitor);
+    source.scan(from, end, walk);
+    if (!walk.stopped && end != null) {
+      walk.endPart(end);
+    }
+    limitMemory();
+    return walk.stopped ? null : end;
+  }
+
+  private final class Walk implements KvEngine.Visitor {
+    private final KvEngine.Visitor visitor;
+    private final List<byte[]> keys = new ArrayList<>();
+    private byte[] start;
+    private long markersAtStart = source.skippedMarkers();
+    private boolean stopped;
+
+    Walk(byte[] start, KvEngine.Visitor visitor) {
+      this.start = start;
+      this.visitor = visitor;
+    }
+
+    @Override
+    public boolean visit(byte[] key, byte[] value) {
+      keys.add(key);
+      stopped = !visitor.visit(key, value);
+      if (stopped || keys.size() == PART_KEYS) {
+        endPart(Arrays.copyOf(key, key.length + 1));
+      }
+      return !stopped;
+    }
+
+    void endPart(byte[] end) {
+      long markers = source.skippedMarkers();
+      if (markers - markersAtStart >= MIN_MARKERS && bytes <= MAX_BYTES) {
+        remember(start, end, keys);
+      }
+      start = end;
+      markersAtStart = markers;
+      keys.clear();
+    }
+  }
+
+  /** Extends the range that ends at {@code start}, if it has room for the keys. */
+  private void remember(byte[] start, byte[] end, List<byte[]> keys) {
+    Map.Entry<byte[], Range> before = ranges.lowerEntry(start);
+    Range range;
+    if (before != null
+        && Arrays.equals(before.getValue().end, start)
+        && before.getValue().keys.size() + keys.size() <= MAX_KEYS) {
+      range = before.getValue();
+      bytes += sizeOf(end) - sizeOf(range.end);
+      range.end = end;
+    } else {
+      range = new Range(end);
+      ranges.put(start, range);
+      bytes += sizeOf(start) + sizeOf(end);
+    }
+    range.keys.addAll(keys);
+    keys.forEach(key -> bytes += sizeOf(key));
+  }
+
+  private void limitMemory() {
+    if (bytes > MAX_BYTES) {
+      clear();
+    }
+  }
+
+  private Map.@Nullable Entry<byte[], Range> containing(byte[] key) {
+    Map.Entry<byte[], Range> found = ranges.floorEntry(key);
+    return found != null && isBefore(key, found.getValue().end) ? found : null;
+  }
+
+  private static boolean isBefore(byte[] key, byte @Nullable [] end) {
+    return end == null || Arrays.compareUnsigned(key, end) < 0;
+  }
+
+  private static long sizeOf(byte[] key) {
+    return ENTRY_BYTES + key.length;
+  }
+}

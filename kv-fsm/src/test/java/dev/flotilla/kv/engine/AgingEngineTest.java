@@ -1,0 +1,199 @@
+package dev.flotilla.kv.engine;
+
+import java.util.NavigableSet;
+import org.junit.jupiter.api.Test;
+import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
+import java.util.stream.IntStream;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.io.IOException;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import java.util.List;
+import java.nio.file.Path;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** What deleted records cost: steps of later scans, and disk space. */
+final class AgingEngineTest {
+  private static final int CACHE_BYTES = 1 << 20;
+  private static final int MEGABYTE = 1 << 20;
+
+  @TempDir private Path root;
+  private final RocksDbResources resources = new RocksDbResources();
+  private final Random random = new Random(1);
+  private KvEngine engine;
+
+  @BeforeEach
+  void open() {
+    engine =
+        new WriteBackEngine(
+            new RocksDbEngine(root, "state", resources), Runnable::run, CACHE_BYTES, 'k' << 8);
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+    resources.close();
+  }
+
+  private static byte[] key(String prefix, int number) {
+    return "%s%06d".formatted(prefix, number).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private void put(String prefix, int from, int to, int valueBytes) {
+    for (int i = from; i < to; i++) {
+      byte[] value = new byte[valueBytes];
+      random.nextBytes(value);
+      engine.write(new KvBatch().put(key(prefix, i), value));
+    }
+  }
+
+  private void delete(String prefix, int from, int to, int valueBytes) {
+    for (int i = from; i < to; i++) {
+      engine.write(new KvBatch().delete(key(prefix, i)));
+      engine.freed(valueBytes);
+    }
+  }
+
+  /** Reads the first keys of a prefix, and returns the steps that this took. */
+  private long read(String prefix, int limit, int expected) {
+    long before = engine.usage().readSteps();
+    List<byte[]> keys = new ArrayList<>();
+    engine.scan(
+        key(prefix, 0), key(prefix, 999_999), (key, _) -> keys.add(key) && keys.size() < limit);
+    assertThat(keys).hasSize(expected);
+    return engine.usage().readSteps() - before;
+  }
+
+  private long diskBytes() throws IOException {
+    try (Stream<Path> files = Files.walk(root)) {
+      return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
+    }
+  }
+
+  @Test
+  void aScanPassesNoMarkerBeyondItsBound() {
+    put("l", 0, 10, 1);
+    put("m", 0, 5_000, 1);
+    engine.flush();
+    delete("m", 0, 5_000, 1);
+    engine.flush();
+
+    assertThat(read("l", 100, 10)).isLessThan(20);
+    assertThat(read("m", 100, 0)).as("the markers are counted").isGreaterThanOrEqualTo(5_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "q"}) // in the cache, and in the tree
+  void theHeadOfAQueueCostsTheSameHoweverManyKeysHaveGone(String queue) {
+    put(queue, 0, 100, 1);
+    long worst = 0;
+    for (int i = 0; i < 3_000; i++) {
+      put(queue, i + 100, i + 101, 1);
+      delete(queue, i, i + 1, 1);
+      if (i % 700 == 0) {
+        engine.flush();
+      }
+      worst = Math.max(worst, read(queue, 1, 1));
+    }
+
+    assertThat(worst).isLessThan(100);
+  }
+
+  @Test
+  void thePrefixOfABusyLockCostsTheSameHoweverManyWaitersHaveGone() {
+    put("lock", 500_000, 500_001, 1);
+    long steps = 0;
+    for (int i = 0; i < 3_000; i++) {
+      int waiter = random.nextInt(400_000) + (i % 2) * 500_001;
+      put("lock", waiter, waiter + 1, 1);
+      steps = read("lock", 100, 2);
+      delete("lock", waiter, waiter + 1, 1);
+    }
+
+    assertThat(steps).isLessThan(50);
+  }
+
+  @Test
+  void scansSeeEveryWriteIntoARangeThatTheyJumpOver() {
+    NavigableSet<Integer> model = new TreeSet<>();
+    for (int round = 0; round < 1_500; round++) {
+      String prefix = "jk".substring(round / 750, round / 750 + 1);
+      if (round == 750) {
+        model.clear();
+      }
+      int from = random.nextInt(2_000);
+      int to = from + (random.nextInt(4) == 0 ? random.nextInt(300) : 1);
+      if (random.nextInt(3) == 0) {
+        put(prefix, from, to, 1);
+        IntStream.range(from, to).forEach(model::add);
+      } else {
+        delete(prefix, from, to, 1);
+        model.subSet(from, to).clear();
+      }
+      int start = random.nextInt(2_000);
+      int end = start + random.nextInt(1_000);
+      int limit = 1 + random.nextInt(200);
+      List<byte[]> seen = new ArrayList<>();
+      engine.scan(
+          key(prefix, start), key(prefix, end), (key, _) -> seen.add(key) && seen.size() < limit);
+      assertThat(seen.toArray())
+          .isEqualTo(
+              model.subSet(start, end).stream().limit(limit).map(i -> key(prefix, i)).toArray());
+    }
+  }
+
+  @Test
+  void anIdleEngineGivesBackTheSpaceOfDeletedRecords() throws IOException {
+    put("small", 0, 2_000, 100);
+    put("large", 0, 24, MEGABYTE);
+    engine.flush();
+    resources.reclaimSpace();
+    assertThat(diskBytes()).isGreaterThan(23L * MEGABYTE);
+
+    delete("large", 0, 24, MEGABYTE);
+    resources.reclaimSpace();
+
+    assertThat(diskBytes()).isLessThan(MEGABYTE);
+    read("small", 5_000, 2_000);
+  }
+
+  @Test
+  void spaceThatWasFreedBeforeARestartIsGivenBack() throws IOException {
+    put("large", 0, 12, MEGABYTE);
+    engine.flush();
+    resources.reclaimSpace();
+    delete("large", 0, 12, MEGABYTE);
+    engine.flush();
+    engine.close();
+    open();
+
+    resources.reclaimSpace();
+
+    assertThat(diskBytes()).isLessThan(MEGABYTE);
+  }
+
+  @Test
+  void aLittleSpaceIsGivenBackOnlyOnRequest() throws IOException {
+    put("large", 0, 12, MEGABYTE);
+    engine.flush();
+    resources.reclaimSpace();
+    delete("large", 0, 2, MEGABYTE);
+    resources.reclaimSpace();
+    assertThat(diskBytes()).isGreaterThan(12L * MEGABYTE);
+
+    engine.reclaimSpace();
+    assertThat(engine.usage().reclaiming()).isTrue();
+    resources.reclaimRequestedSpace();
+
+    assertThat(engine.usage().reclaiming()).isFalse();
+    assertThat(diskBytes()).isLessThan(11L * MEGABYTE);
+    assertThat(engine.usage().diskBytes()).isBetween(10L * MEGABYTE, diskBytes());
+  }
+}
