@@ -1,62 +1,28 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.mvcc.v1.Compare;
-import dev.flotilla.proto.mvcc.v1.Compare.CompareTarget;
-import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.mvcc.v1.PutRequest;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.proto.mvcc.v1.RequestOp;
-import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.client.lock.Contender;
+import dev.flotilla.client.lock.Contender.Step;
+import dev.flotilla.client.lock.LockKeys;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.proto.mvcc.v1.Status;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A place in the queue for a lock or an election. Each contender writes a key {@code NAME/LEASE},
- * and the oldest key wins. etcd's clients use the same keys, so they share the queue.
- */
+/** A place in the queue of a lock or an election: a lease, and a {@link Contender} that uses it. */
 final class Claim implements AutoCloseable {
-  /** How often a waiter checks that its lease is alive. */
+  /** How often a waiter checks its lease, and a holder its key. */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final KeyspaceCalls calls;
   private final Lease lease;
-  private final ByteString key;
-  private final long createRevision;
+  private final Contender contender;
 
-  private Claim(KeyspaceCalls calls, Lease lease, ByteString key, long createRevision) {
+  private Claim(KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl) {
     this.calls = calls;
-    this.lease = lease;
-    this.key = key;
-    this.createRevision = createRevision;
-  }
-
-  /** The prefix of all keys in the queue. */
-  private static ByteString queue(String name) {
-    return ByteString.copyFromUtf8(name + "/");
-  }
-
-  private static RangeRequest.Builder claims(String name) {
-    return RangeRequest.newBuilder()
-        .setKey(queue(name))
-        .setRangeEnd(KeyInterval.afterPrefix(queue(name)))
-        .setSortTarget(RangeRequest.SortTarget.CREATE);
-  }
-
-  /** Reads the queue. Skips claims for the lock {@code NAME/OTHER}, which has the same prefix. */
-  private static List<KeyValue> read(KeyspaceCalls calls, String name, RangeRequest claims) {
-    int begin = queue(name).size();
-    return calls.range(claims).getKvsList().stream()
-        .filter(kv -> !kv.getKey().substring(begin).toStringUtf8().contains("/"))
-        .toList();
-  }
-
-  /** The key of the present holder; empty when there is none. */
-  static Optional<KeyValue> holder(KeyspaceCalls calls, String name) {
-    return read(calls, name, claims(name).build()).stream().findFirst();
+    this.lease = Lease.grant(calls, ttl);
+    this.contender = new Contender(name, value, lease.id(), _ -> false);
   }
 
   /**
@@ -65,27 +31,40 @@ final class Claim implements AutoCloseable {
    * @return empty on timeout; the claim is then removed from the queue
    */
   static Optional<Claim> await(
-      KeyspaceCalls calls, String name, String value, Duration ttl, Duration timeout) {
+      KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl, Duration timeout) {
+    try {
+      return acquire(calls, name, value, ttl, timeout);
+    } catch (UnknownOutcomeException e) {
+      // Whatever was written goes with its lease, so the lock is certainly not held.
+      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static Optional<Claim> acquire(
+      KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl, Duration timeout) {
     long startNanos = System.nanoTime();
-    Claim claim = join(calls, name, value, ttl);
-    while (true) {
-      try {
-        if (!claim.isHeld()) {
-          claim = join(calls, name, value, ttl);
+    Claim claim = new Claim(calls, name, value, ttl);
+    boolean acquired = false;
+    try {
+      while (true) {
+        try {
+          if (!claim.isHeld()) {
+            claim.close();
+            claim = new Claim(calls, name, value, ttl);
+          }
+          acquired = claim.awaitTurn(startNanos, timeout);
+          return acquired ? Optional.of(claim) : Optional.empty();
+        } catch (FlotillaException e) {
+          if (KeyspaceCalls.isLeaseEnded(e)) {
+            claim.close();
+          } else if (!remaining(startNanos, timeout).isPositive() || !calls.mayRetry(e)) {
+            throw e;
+          }
         }
-        if (claim.awaitTurn(name, startNanos, timeout)) {
-          return Optional.of(claim);
-        }
+      }
+    } finally {
+      if (!acquired) {
         claim.close();
-        return Optional.empty();
-      } catch (FlotillaException e) {
-        if (!remaining(startNanos, timeout).isPositive() || !calls.mayRetry(e)) {
-          claim.close();
-          throw e;
-        }
-      } catch (RuntimeException | Error e) {
-        claim.close();
-        throw e;
       }
     }
   }
@@ -94,42 +73,40 @@ final class Claim implements AutoCloseable {
     return timeout.minusNanos(System.nanoTime() - startNanos);
   }
 
-  private static Claim join(KeyspaceCalls calls, String name, String value, Duration ttl) {
-    Lease lease = Lease.grant(calls, ttl);
-    ByteString key = queue(name).concat(ByteString.copyFromUtf8(Long.toHexString(lease.id())));
-    try {
-      return new Claim(calls, lease, key, calls.put(key, value, lease.id()));
-    } catch (RuntimeException | Error e) {
-      lease.close();
-      throw e;
+  private boolean awaitTurn(long startNanos, Duration timeout) {
+    while (true) {
+      requireHeld();
+      switch (contender.step()) {
+        case Step.Write write -> contender.wrote(calls.commit(write.txn().toBuilder()));
+        case Step.Read read -> contender.read(calls.query(read.query()));
+        case Step.Await await -> {
+          if (!awaitChange(await, startNanos, timeout)) {
+            return false;
+          }
+          contender.recheck();
+        }
+        case Step.Acquired _ -> {
+          calls.after(CHECK_INTERVAL.toNanos(), this::checkKey);
+          return true;
+        }
+      }
     }
   }
 
-  private boolean awaitTurn(String name, long startNanos, Duration timeout) {
-    while (true) {
-      // Read before the queue: the watch then sees every key that is deleted later.
-      long revision = calls.revision();
-      List<KeyValue> ahead = ahead(name);
-      if (ahead.isEmpty() || ahead.getLast().getCreateRevision() != createRevision) {
-        close();
+  private boolean awaitChange(Step.Await await, long startNanos, Duration timeout) {
+    Watch predecessor =
+        new Watch(
+            calls, await.predecessor(), ByteString.EMPTY, await.revision(), /* sharded= */ false);
+    Duration left;
+    do {
+      left = remaining(startNanos, timeout);
+      if (!left.isPositive()) {
+        return false;
       }
       requireHeld();
-      if (ahead.size() == 1) {
-        return true;
-      }
-      ByteString before = ahead.get(ahead.size() - 2).getKey();
-      Watch predecessor =
-          new Watch(calls, before, ByteString.EMPTY, revision + 1, /* sharded= */ false);
-      Duration left;
-      do {
-        left = remaining(startNanos, timeout);
-        if (!left.isPositive()) {
-          return false;
-        }
-        requireHeld();
-      } while (!mayHaveChanged(
-          predecessor, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
-    }
+    } while (!mayHaveChanged(
+        predecessor, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
+    return true;
   }
 
   private static boolean mayHaveChanged(Watch predecessor, Duration time) {
@@ -143,12 +120,6 @@ final class Claim implements AutoCloseable {
     }
   }
 
-  /** The claims up to and including this one, oldest first. */
-  private List<KeyValue> ahead(String name) {
-    return read(
-        calls, name, claims(name).setMaxCreateRevision(createRevision).setKeysOnly(true).build());
-  }
-
   private void requireHeld() {
     if (!isHeld()) {
       throw new NotAppliedException(
@@ -156,12 +127,36 @@ final class Claim implements AutoCloseable {
     }
   }
 
+  /**
+   * An operator may delete the key. The lease then lives on, but the next contender has the lock.
+   */
+  private void checkKey() {
+    if (!isHeld()) {
+      return;
+    }
+    calls
+        .submit(contender.ownKeyQuery())
+        .thenAccept(answer -> {
+          if (answer instanceof MvccAnswer.Read read
+              && read.result().getStatus() == Status.STATUS_OK
+              && !contender.hasOwnKey(read.result())) {
+            lease.revoke();
+          } else if (isHeld()) {
+            calls.after(CHECK_INTERVAL.toNanos(), this::checkKey);
+          }
+        });
+  }
+
   long token() {
-    return createRevision;
+    return contender.createRevision();
   }
 
   boolean isHeld() {
     return lease.isAlive();
+  }
+
+  Duration timeLeft() {
+    return lease.timeLeft();
   }
 
   CompletableFuture<Void> ended() {
@@ -169,22 +164,8 @@ final class Claim implements AutoCloseable {
   }
 
   /** Replaces the value, if the place is still held. */
-  void put(String value) {
-    TxnRequest.Builder txn =
-        TxnRequest.newBuilder()
-            .addCompare(
-                Compare.newBuilder()
-                    .setKey(key)
-                    .setTarget(CompareTarget.CREATE)
-                    .setCreateRevision(createRevision))
-            .addSuccess(
-                RequestOp.newBuilder()
-                    .setRequestPut(
-                        PutRequest.newBuilder()
-                            .setKey(key)
-                            .setValue(ByteString.copyFromUtf8(value))
-                            .setIgnoreLease(true)));
-    if (!calls.commit(txn).getTxn().getSucceeded()) {
+  void put(ByteString value) {
+    if (!calls.commit(LockKeys.proclaim(contender.key(), token(), value)).getTxn().getSucceeded()) {
       throw new NotAppliedException(Outcome.Reason.CONDITION, "the leadership is lost");
     }
   }

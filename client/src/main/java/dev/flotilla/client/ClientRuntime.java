@@ -61,6 +61,8 @@ final class ClientRuntime implements AutoCloseable {
   private final Optional<MetaFollower> layout;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
+  final OpenLeases leases = new OpenLeases(this::isOwnThread);
+
   private volatile boolean closed;
 
   private record Pending(boolean command, Consumer<KvAnswer.Failed> answer) {
@@ -258,7 +260,7 @@ final class ClientRuntime implements AutoCloseable {
 
   private <T> T await(
       CompletableFuture<T> answer, CallOptions options, Function<String, T> unanswered) {
-    if (!answer.isDone() && (network.currentLoop().inEventLoop() || timer.isCurrentThread())) {
+    if (!answer.isDone() && isOwnThread()) {
       throw new IllegalStateException(
           "a blocking call where a future of this client completes; use thenApplyAsync or submit");
     }
@@ -273,8 +275,13 @@ final class ClientRuntime implements AutoCloseable {
     }
   }
 
+  private boolean isOwnThread() {
+    return network.currentLoop().inEventLoop() || timer.isCurrentThread();
+  }
+
   @Override
   public void close() {
+    leases.revokeAll();
     closed = true;
     layout.ifPresent(MetaFollower::close);
     connections.close();

@@ -38,6 +38,9 @@ public final class FlotillaClient implements AutoCloseable {
   /** Limit of concurrent requests of one {@link #executeAll}. */
   private static final int MAX_IN_FLIGHT = 1_000;
 
+  /** As for the header {@code X-Client-Id}. */
+  private static final int MAX_NAME_CHARS = 256;
+
   private final ClientRuntime cluster;
   private final CallOptions options;
 
@@ -109,6 +112,10 @@ public final class FlotillaClient implements AutoCloseable {
    * @param seq number of the write, 1 or more
    */
   public FlotillaClient withIdentity(String name, long seq) {
+    if (name.isEmpty() || name.length() > MAX_NAME_CHARS || name.contains("\n")) {
+      throw new IllegalArgumentException(
+          "a caller's name has 1 to " + MAX_NAME_CHARS + " characters and no line break");
+    }
     return new FlotillaClient(
         cluster, new CallOptions(options.timeoutNanos(), CallerIdentity.of(name, seq, 0)), false);
   }

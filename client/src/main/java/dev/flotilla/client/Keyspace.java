@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
@@ -37,7 +38,7 @@ public final class Keyspace {
   }
 
   private static RangeRequest.Builder prefixed(String prefix) {
-    ByteString bytes = ByteString.copyFromUtf8(prefix);
+    ByteString bytes = Utf8.of(prefix);
     return RangeRequest.newBuilder()
         .setKey(KeyInterval.firstOf(bytes))
         .setRangeEnd(KeyInterval.afterPrefix(bytes));
@@ -51,7 +52,7 @@ public final class Keyspace {
    * }
    */
   public Optional<KeyspaceEntry> get(String key) {
-    RangeRequest range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+    RangeRequest range = RangeRequest.newBuilder().setKey(Utf8.of(key)).build();
     return entries(range).stream().findFirst();
   }
 
@@ -80,7 +81,7 @@ public final class Keyspace {
    * @return the keyspace's new revision
    */
   public long put(String key, String value) {
-    return calls.put(ByteString.copyFromUtf8(key), value, 0);
+    return calls.put(Utf8.of(key), value, 0);
   }
 
   /**
@@ -94,7 +95,7 @@ public final class Keyspace {
    * @return the keyspace's new revision
    */
   public long put(String key, String value, Lease lease) {
-    return calls.put(ByteString.copyFromUtf8(key), value, lease.id());
+    return calls.put(Utf8.of(key), value, lease.id());
   }
 
   /**
@@ -107,8 +108,7 @@ public final class Keyspace {
    * @return whether it existed
    */
   public boolean delete(String key) {
-    DeleteRangeRequest delete =
-        DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+    DeleteRangeRequest delete = DeleteRangeRequest.newBuilder().setKey(Utf8.of(key)).build();
     RequestOp.Builder operation = RequestOp.newBuilder().setRequestDeleteRange(delete);
     CommandResult result = calls.commit(TxnRequest.newBuilder().addSuccess(operation));
     return result.getTxn().getResponses(0).getResponseDeleteRange().getDeleted() > 0;
@@ -173,7 +173,7 @@ public final class Keyspace {
    * @return empty when the lock was not acquired in time
    */
   public Optional<Lock> lock(String name, Duration timeout) {
-    return Claim.await(calls, name, "", CLAIM_TTL, timeout).map(Lock::new);
+    return Claim.await(calls, Utf8.of(name), ByteString.EMPTY, CLAIM_TTL, timeout).map(Lock::new);
   }
 
   /**
@@ -186,7 +186,9 @@ public final class Keyspace {
    * @param value published to other clients by {@link #leader}
    */
   public Leadership elect(String name, String value) {
-    return Claim.await(calls, name, value, CLAIM_TTL, FOREVER).map(Leadership::new).orElseThrow();
+    return Claim.await(calls, Utf8.of(name), Utf8.of(value), CLAIM_TTL, FOREVER)
+        .map(Leadership::new)
+        .orElseThrow();
   }
 
   /**
@@ -197,6 +199,11 @@ public final class Keyspace {
    * }
    */
   public Optional<KeyspaceEntry> leader(String name) {
-    return Claim.holder(calls, name).map(KeyspaceEntry::new);
+    ByteString election = Utf8.of(name);
+    long revision = calls.revision();
+    RangeRequest candidates = LockKeys.candidates(election).setRevision(revision).build();
+    return LockKeys.holder(election, calls.range(candidates).getKvsList())
+        .map(key -> RangeRequest.newBuilder().setKey(key).setRevision(revision).build())
+        .map(range -> entries(range).getFirst());
   }
 }

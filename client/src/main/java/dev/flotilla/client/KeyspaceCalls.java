@@ -36,6 +36,8 @@ final class KeyspaceCalls {
   private static final Query STATE =
       Query.newBuilder().setState(GetState.getDefaultInstance()).build();
 
+  private static final String LEASE_ENDED = "the lease has ended";
+
   private final ClientRuntime cluster;
   private final CallOptions options;
   private final int group;
@@ -48,6 +50,14 @@ final class KeyspaceCalls {
 
   void after(long delayNanos, Runnable task) {
     cluster.after(delayNanos, task);
+  }
+
+  OpenLeases leases() {
+    return cluster.leases;
+  }
+
+  static boolean isLeaseEnded(FlotillaException failure) {
+    return LEASE_ENDED.equals(failure.getMessage());
   }
 
   /** Completes the future when the client is closed, at the latest. */
@@ -77,6 +87,17 @@ final class KeyspaceCalls {
     return cluster.execute(new MvccRequest.Execute(group, command.build()), options);
   }
 
+  /** Sends a query with a small answer, to be read linearizably. */
+  CompletableFuture<MvccAnswer> submit(Query query) {
+    return cluster.execute(
+        new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
+  }
+
+  /** Like {@link #submit(Query)}, and waits. */
+  QueryResult query(Query query) {
+    return read(query, Consistency.LINEARIZABLE, 0, false, options).result();
+  }
+
   CommandResult execute(Command.Builder command) {
     CommandResult result =
         switch (cluster.await(new MvccRequest.Execute(group, command.build()), options)) {
@@ -93,8 +114,7 @@ final class KeyspaceCalls {
 
   /** Sets a key and returns the keyspace's new revision. Lease 0 = none. */
   long put(ByteString key, String value, long lease) {
-    PutRequest.Builder put =
-        PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value));
+    PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setValue(Utf8.of(value));
     RequestOp.Builder operation = RequestOp.newBuilder().setRequestPut(put.setLease(lease));
     return commit(TxnRequest.newBuilder().addSuccess(operation)).getRevision();
   }
@@ -164,7 +184,7 @@ final class KeyspaceCalls {
     String reason =
         switch (status) {
           case STATUS_OK -> "";
-          case STATUS_LEASE_NOT_FOUND -> "the lease has ended";
+          case STATUS_LEASE_NOT_FOUND -> LEASE_ENDED;
           case STATUS_COMPACTED -> "the history before revision " + compactRevision + " is gone";
           default -> message.isEmpty() ? status.name() : message;
         };

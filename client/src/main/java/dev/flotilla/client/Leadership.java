@@ -25,6 +25,6 @@ public final class Leadership extends Lock {
    * @throws NotAppliedException also when the leadership is lost
    */
   public void proclaim(String value) {
-    claim.put(value);
+    claim.put(Utf8.of(value));
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
@@ -26,6 +27,8 @@ public final class Lease implements AutoCloseable {
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final AtomicBoolean revoking = new AtomicBoolean();
+  private final CompletableFuture<Void> revoked = new CompletableFuture<>();
 
   /** Local expiry time. Measured from sending, so it is earlier than the cluster's. */
   private volatile long endNanos;
@@ -34,6 +37,7 @@ public final class Lease implements AutoCloseable {
     this.calls = calls;
     this.id = granted.getLease();
     this.ttlNanos = Duration.ofSeconds(granted.getTtlSeconds(0)).toNanos();
+    calls.leases().add(this);
     calls.endWithClient(ended);
     renewed(sentNanos);
   }
@@ -53,7 +57,7 @@ public final class Lease implements AutoCloseable {
 
   private void endIfExpired() {
     if (System.nanoTime() - endNanos >= 0) {
-      ended.complete(null);
+      lose();
     }
   }
 
@@ -72,9 +76,35 @@ public final class Lease implements AutoCloseable {
               && executed.result().getTtlSeconds(0) > 0) {
             renewed(sentNanos);
           } else {
-            ended.complete(null);
+            lose();
           }
         });
+  }
+
+  private void lose() {
+    ended.complete(null);
+    calls.leases().remove(this);
+  }
+
+  /** Zero when the lease has ended. */
+  Duration timeLeft() {
+    return Duration.ofNanos(ended.isDone() ? 0 : Math.max(0, endNanos - System.nanoTime()));
+  }
+
+  /**
+   * Ends the lease here, then in the cluster. Completes when the cluster has answered or failed.
+   */
+  CompletableFuture<Void> revoke() {
+    ended.complete(null);
+    if (revoking.compareAndSet(false, true)) {
+      calls
+          .submit(Command.newBuilder().setRevokeLease(RevokeLease.newBuilder().setId(id)))
+          .whenComplete((_, _) -> {
+            calls.leases().remove(this); // after a failure the lease expires
+            revoked.complete(null);
+          });
+    }
+    return revoked;
   }
 
   long id() {
@@ -106,8 +136,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Revokes the lease and deletes its keys. If the cluster is unreachable, the keys are deleted
-   * when the lease expires.
+   * Revokes the lease and deletes its keys, also on an interrupted thread. If the cluster is
+   * unreachable, the keys are deleted when the lease expires.
    *
    * {@snippet :
    * client.keyspace().lease(Duration.ofSeconds(10)).close();
@@ -115,14 +145,8 @@ public final class Lease implements AutoCloseable {
    */
   @Override
   public void close() {
-    boolean wasAlive = isAlive();
-    ended.complete(null);
-    if (wasAlive) {
-      try {
-        calls.execute(Command.newBuilder().setRevokeLease(RevokeLease.newBuilder().setId(id)));
-      } catch (FlotillaException e) {
-        // The lease is no longer renewed, so it will expire.
-      }
-    }
+    // A lease that has expired here may still live in the cluster, but is not worth waiting for.
+    Duration useful = Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
+    calls.leases().await(revoke(), useful);
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -33,8 +34,8 @@ public sealed class Lock implements AutoCloseable permits Leadership {
 
   /**
    * Whether this process still holds the lock. Uses the local clock, and becomes false before the
-   * lock expires. If an operator deletes the key or revokes the lease, this is detected late or
-   * never.
+   * lock expires. If an operator deletes the key or revokes the lease, this is detected a few
+   * seconds later.
    *
    * {@snippet :
    * boolean mine = client.keyspace().lock("jobs/nightly").isHeld();
@@ -42,6 +43,18 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    */
   public boolean isHeld() {
     return claim.isHeld();
+  }
+
+  /**
+   * How long the lock is certain to last if it is not renewed again; zero when it is not held. Work
+   * that is slow to stop should begin to stop when this gets short.
+   *
+   * {@snippet :
+   * Duration safe = client.keyspace().lock("jobs/nightly").timeLeft();
+   * }
+   */
+  public Duration timeLeft() {
+    return claim.timeLeft();
   }
 
   /**
@@ -57,7 +70,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
   }
 
   /**
-   * Releases the lock.
+   * Releases the lock, also on an interrupted thread.
    *
    * {@snippet :
    * client.keyspace().lock("jobs/nightly").close();

@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import java.util.concurrent.TimeUnit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
@@ -7,7 +8,6 @@ import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.ScanCursor;
 import dev.flotilla.range.KeyInterval;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -15,7 +15,8 @@ import java.util.function.Function;
 /**
  * An operation and its options, for {@link FlotillaClient#execute}, {@link FlotillaClient#submit}
  * and {@link FlotillaClient#executeAll}. Immutable: each method returns a new request. Text is
- * encoded as UTF-8. Arrays are not copied and must not be changed afterwards.
+ * encoded as UTF-8; half of a surrogate pair is refused. Arrays are not copied and must not be
+ * changed afterwards.
  *
  * @param <T> type of the result
  */
@@ -230,20 +231,21 @@ public abstract sealed class Request<T>
    * }
    */
   public static Scan scan(String prefix) {
-    return new Scan(KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)), Scan.MAX_KEYS, false);
+    return new Scan(KeyInterval.ofPrefix(Utf8.of(prefix)), Scan.MAX_KEYS, false);
   }
 
   private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
+    return Utf8.bytes(text);
   }
 
   /** Rejects 0, which means "no expiry" on the wire. */
   private static long millis(Duration timeToLive) {
-    if (timeToLive.toMillis() < 1) {
+    long millis = TimeUnit.MILLISECONDS.convert(timeToLive); // the group refuses what is too long
+    if (millis < 1) {
       throw new IllegalArgumentException(
           "a time to live must be a millisecond or more: " + timeToLive);
     }
-    return timeToLive.toMillis();
+    return millis;
   }
 
   private static WriteResult written(KvAnswer answer) {
@@ -510,7 +512,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Scan from(String key) {
-      return from(ByteString.copyFromUtf8(key));
+      return from(Utf8.of(key));
     }
 
     private Scan from(ByteString key) {
@@ -526,9 +528,7 @@ public abstract sealed class Request<T>
      */
     public Scan to(String key) {
       return new Scan(
-          range.intersect(new KeyInterval(ByteString.EMPTY, ByteString.copyFromUtf8(key))),
-          limit,
-          withValues);
+          range.intersect(new KeyInterval(ByteString.EMPTY, Utf8.of(key))), limit, withValues);
     }
 
     /**

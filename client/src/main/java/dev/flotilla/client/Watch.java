@@ -51,7 +51,7 @@ public final class Watch {
   }
 
   static Watch ofPrefix(KeyspaceCalls calls, String prefix, long revision, boolean sharded) {
-    ByteString bytes = ByteString.copyFromUtf8(prefix);
+    ByteString bytes = Utf8.of(prefix);
     return new Watch(
         calls, KeyInterval.firstOf(bytes), KeyInterval.afterPrefix(bytes), revision, sharded);
   }

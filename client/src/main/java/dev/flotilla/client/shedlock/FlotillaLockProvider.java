@@ -1,5 +1,9 @@
 package dev.flotilla.client.shedlock;
 
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletableFuture;
+import dev.flotilla.client.WriteResult;
+import dev.flotilla.client.Conditional;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import java.time.Duration;
@@ -48,7 +52,21 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
   @Override
   public Optional<SimpleLock> lock(LockConfiguration wanted) {
     Request.Put put = Request.put(PREFIX + wanted.getName(), "").ttl(wanted.getLockAtMostFor());
-    return client.execute(put.ifAbsent()).map(written -> new Held(wanted, written.revision()));
+    return execute(put.ifAbsent()).map(written -> new Held(wanted, written.revision()));
+  }
+
+  /**
+   * Waits for the answer even if the thread is interrupted, as it is when a scheduler shuts down. A
+   * lock that was taken unnoticed, or not released, would block the task until it expires.
+   */
+  private Optional<WriteResult> execute(Conditional<WriteResult> request) {
+    try {
+      return CompletableFuture.supplyAsync(
+              () -> client.execute(request), Thread::startVirtualThread)
+          .join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
   }
 
   private final class Held extends AbstractSimpleLock {
@@ -65,16 +83,15 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
     protected void doUnlock() {
       Duration left = Duration.between(clock.instant(), lockConfiguration.getLockAtLeastUntil());
       if (left.toMillis() > 0) {
-        client.execute(Request.touch(key, left).ifRevision(revision));
+        execute(Request.touch(key, left).ifRevision(revision));
       } else {
-        client.execute(Request.delete(key).ifRevision(revision));
+        execute(Request.delete(key).ifRevision(revision));
       }
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-      return client
-          .execute(Request.touch(key, longer.getLockAtMostFor()).ifRevision(revision))
+      return execute(Request.touch(key, longer.getLockAtMostFor()).ifRevision(revision))
           .map(_ -> new Held(longer, revision));
     }
   }

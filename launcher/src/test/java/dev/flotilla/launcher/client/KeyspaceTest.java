@@ -1,5 +1,9 @@
 package dev.flotilla.launcher.client;
 
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import dev.flotilla.client.shedlock.FlotillaLockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -249,6 +253,83 @@ class KeyspaceTest {
     try (Leadership _ = keyspace.elect("elections/b/c", "other")) {
       assertThat(keyspace.leader("elections/b")).isEmpty();
     }
+  }
+
+  @Test
+  void aPlainKeyBelowTheNameIsNeitherHolderNorLeader() {
+    keyspace.put("locks/job/last-run", "yesterday");
+    keyspace.put("locks/job/2024", "done");
+    assertThat(keyspace.leader("locks/job")).isEmpty();
+    try (Lock lock = keyspace.lock("locks/job", Duration.ZERO).orElseThrow()) {
+      assertThat(lock.timeLeft()).isPositive();
+    }
+  }
+
+  @Test
+  void anInterruptedThreadReleasesItsLockBeforeItsClientCloses() {
+    for (int i = 0; i < 5; i++) {
+      try (FlotillaClient own = connect();
+          Lock _ = own.keyspace().lock("locks/k")) {
+        Thread.currentThread().interrupt();
+      } finally {
+        assertThat(Thread.interrupted()).as("the interrupt is kept").isTrue();
+      }
+      assertThat(keyspace.list("locks/k/")).isEmpty();
+    }
+  }
+
+  @Test
+  void aClientThatClosesReleasesWhatItHolds() {
+    try (FlotillaClient own = connect()) {
+      own.keyspace().lock("locks/l");
+      own.keyspace().put("locks/l/service", "up", own.keyspace().lease(TIMEOUT));
+    }
+    assertThat(keyspace.list("locks/l/")).isEmpty();
+  }
+
+  @Test
+  void aHolderLearnsThatItsKeyWasDeleted() throws Exception {
+    try (Lock lock = keyspace.lock("locks/m")) {
+      keyspace.delete(queue("locks/m", 1).getFirst());
+      lock.ended().get(30, TimeUnit.SECONDS);
+      assertThat(lock.isHeld()).isFalse();
+      assertThat(lock.timeLeft()).isZero();
+    }
+  }
+
+  @Test
+  void shedLockLocksAndUnlocksOnAnInterruptedThread() {
+    LockConfiguration task =
+        new LockConfiguration(Instant.now(), "interrupted", Duration.ofHours(1), Duration.ZERO);
+    Thread.currentThread().interrupt();
+    try {
+      new FlotillaLockProvider(client).lock(task).orElseThrow().unlock();
+    } finally {
+      assertThat(Thread.interrupted()).isTrue();
+    }
+    assertThat(client.get("shedlock/interrupted")).isEmpty();
+  }
+
+  @Test
+  void whatHttpRefusesIsRefusedHereToo() {
+    String half = "a\ud83d";
+    List<ThrowingCallable> calls =
+        List.of(
+            () -> client.put(half, "v"),
+            () -> client.put("k", half),
+            () -> client.scan(half),
+            () -> keyspace.put(half, "v"),
+            () -> keyspace.put("k", half),
+            () -> keyspace.lock(half),
+            () -> keyspace.watch(half),
+            () -> client.withIdentity("", 1),
+            () -> client.withIdentity("user\nid", 1),
+            () -> client.withIdentity("n".repeat(257), 1));
+    assertThat(calls)
+        .allSatisfy(call -> assertThatThrownBy(call).isInstanceOf(IllegalArgumentException.class));
+    assertThatThrownBy(() -> client.touch("k", Duration.ofSeconds(Long.MAX_VALUE)))
+        .hasMessageContaining("out of range");
+    assertThat(client.get("\ud83d\ude00")).isEmpty();
   }
 
   /** Keys of those who want a lock, in order of arrival, once they are so many. */

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.MethodTable.UnaryHandler;
 import dev.flotilla.client.routing.MvccAnswer;
@@ -70,7 +71,7 @@ final class EtcdLocks {
 
   /** Succeeds even if the key no longer exists. */
   private CompletableFuture<UnlockResponse> unlock(UnlockRequest request, EtcdCall call) {
-    RequestOp delete = QueueRequests.delete(request.getKey());
+    RequestOp delete = LockKeys.delete(request.getKey());
     return store
         .execute(TxnRequest.newBuilder().addSuccess(delete).build(), call)
         .thenApply(answer -> UnlockResponse.newBuilder().setHeader(store.header(answer)).build());
@@ -99,8 +100,10 @@ final class EtcdLocks {
 
   private CompletableFuture<ProclaimResponse> proclaim(ProclaimRequest request, EtcdCall call) {
     LeaderKey leader = request.getLeader();
-    RequestOp put = QueueRequests.put(leader.getKey(), request.getValue(), leader.getLease());
-    return ifLeader(request.hasLeader(), leader, put, call)
+    return ifLeader(
+            request.hasLeader(),
+            LockKeys.proclaim(leader.getKey(), term(leader), request.getValue()),
+            call)
         .thenApply(answer -> {
           if (!answer.result().getTxn().getSucceeded()) {
             throw EtcdErrors.unknown(NOT_LEADER);
@@ -112,24 +115,29 @@ final class EtcdLocks {
   /** Does nothing if the caller is no longer the leader. */
   private CompletableFuture<ResignResponse> resign(ResignRequest request, EtcdCall call) {
     LeaderKey leader = request.getLeader();
-    return ifLeader(request.hasLeader(), leader, QueueRequests.delete(leader.getKey()), call)
+    TxnRequest.Builder delete =
+        LockKeys.ifCreatedAt(leader.getKey(), term(leader))
+            .addSuccess(LockKeys.delete(leader.getKey()));
+    return ifLeader(request.hasLeader(), delete, call)
         .thenApply(answer -> ResignResponse.newBuilder().setHeader(store.header(answer)).build());
   }
 
   private CompletableFuture<MvccAnswer.Executed> ifLeader(
-      boolean given, LeaderKey leader, RequestOp operation, EtcdCall call) {
+      boolean given, TxnRequest.Builder txn, EtcdCall call) {
     if (!given) {
       return CompletableFuture.failedFuture(
           EtcdErrors.unknown("\"leader\" field must be provided"));
     }
-    // Revision 0 would match a missing key; -1 never matches.
-    long term = leader.getRev() == 0 ? -1 : leader.getRev();
-    return store.execute(
-        QueueRequests.ifCreatedAt(leader.getKey(), term).addSuccess(operation).build(), call);
+    return store.execute(txn.build(), call);
+  }
+
+  /** Revision 0 would match a missing key; -1 never matches. */
+  private static long term(LeaderKey leader) {
+    return leader.getRev() == 0 ? -1 : leader.getRev();
   }
 
   private CompletableFuture<LeaderResponse> leader(LeaderRequest request, EtcdCall call) {
-    return RangeCall.read(store, call, QueueRequests.oldest(request.getName()).build())
+    return LockQueues.holder(store, call, request.getName(), 0)
         .thenApply(range -> {
           if (range.getKvsCount() == 0) {
             throw EtcdErrors.unknown("election: no leader");

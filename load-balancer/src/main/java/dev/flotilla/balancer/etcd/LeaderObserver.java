@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.LeaderResponse;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import dev.flotilla.range.KeyInterval;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Streams an election's current leader, then every change of the leader or its value. Watches the
- * leader's key. When the key is deleted, reads the oldest key at that revision, so no leader is
+ * leader's key. When the key is deleted, reads the leader at that revision, so no leader is
  * skipped. State is confined to the event loop.
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
@@ -43,12 +43,11 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    * @param revision at which to read the leader; 0 = current
    */
   private void lookUp(long revision) {
-    RangeRequest oldest = QueueRequests.oldest(name).setRevision(revision).build();
     // Reads the state first, so that the range read is at least as recent.
     store
         .state(call.options())
         .thenCompose(now ->
-            RangeCall.read(store, call, oldest)
+            LockQueues.holder(store, call, name, revision)
                 .thenAccept(range -> loop.execute(() -> follow(range, revision, now))))
         .exceptionally(error -> {
           loop.execute(() -> recover(EtcdErrors.statusOf(error), revision));
@@ -61,7 +60,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
       return;
     }
     long seen = revision == 0 ? range.getHeader().getRevision() : revision;
-    KeyInterval watched = KeyInterval.ofPrefix(QueueRequests.prefix(name));
+    KeyInterval watched = KeyInterval.ofPrefix(LockKeys.prefix(name));
     if (range.getKvsCount() > 0) {
       KeyValue leader = range.getKvs(0);
       send(leader, range.getHeader().toBuilder().setRevision(seen).build());
@@ -134,7 +133,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
 
   @Override
   void tick(long nowNanos) {
-    if (!call.permit().permissions().mayRead(KeyInterval.ofPrefix(QueueRequests.prefix(name)))) {
+    if (!call.permit().permissions().mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {
       fail(EtcdErrors.ofLock(EtcdErrors.permissionDenied(), call).getStatus());
     }
   }

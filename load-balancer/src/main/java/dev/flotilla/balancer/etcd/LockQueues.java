@@ -1,5 +1,10 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import java.util.Optional;
+import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.ClientSession;
@@ -47,28 +52,45 @@ final class LockQueues {
   }
 
   /**
-   * Deletes the key of an abandoned call, unless another call has rewritten it. Retries on failure,
-   * because an orphaned key would acquire the lock and block other waiters.
+   * Removes the key of an abandoned call. Retries on failure, because an orphaned key would acquire
+   * the lock and block other waiters.
    */
-  void removeKey(ByteString key, long writtenAt) {
-    removeKey(key, writtenAt, MAX_REMOVALS);
+  void removeKey(TxnRequest delete) {
+    removeKey(delete, MAX_REMOVALS);
   }
 
-  private void removeKey(ByteString key, long writtenAt, int attemptsLeft) {
+  private void removeKey(TxnRequest delete, int attemptsLeft) {
     CompletableFuture<?> removal =
         store
-            .execute(
-                QueueRequests.ifWrittenAt(key, writtenAt)
-                    .addSuccess(QueueRequests.delete(key))
-                    .build(),
-                CallOptions.DEFAULT)
+            .execute(delete, CallOptions.DEFAULT)
             .handle((answer, error) -> {
               if (error != null && attemptsLeft > 1) {
-                calls.loop.after(RETRY_NANOS, () -> removeKey(key, writtenAt, attemptsLeft - 1));
+                calls.loop.after(RETRY_NANOS, () -> removeKey(delete, attemptsLeft - 1));
               }
               return error == null;
             });
     removals = CompletableFuture.allOf(removals, removal);
+  }
+
+  /**
+   * Reads the key that holds a lock, with its value. The answer has no key if there is no holder.
+   *
+   * @param revision 0 = the current one
+   */
+  static CompletableFuture<RangeResponse> holder(
+      EtcdStore store, EtcdCall call, ByteString name, long revision) {
+    return RangeCall.read(store, call, LockKeys.candidates(name).setRevision(revision).build())
+        .thenCompose(all -> {
+          Optional<ByteString> key = LockKeys.holder(name, all.getKvsList());
+          if (key.isEmpty()) {
+            return CompletableFuture.completedFuture(all.toBuilder().clearKvs().build());
+          }
+          long readAt = revision == 0 ? all.getHeader().getRevision() : revision;
+          RangeRequest one =
+              RangeRequest.newBuilder().setKey(key.get()).setRevision(readAt).build();
+          return RangeCall.read(store, call, one)
+              .thenApply(found -> found.toBuilder().setHeader(all.getHeader()).build());
+        });
   }
 
   /** Completes when every removal started so far has been attempted once. */

@@ -1,5 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.lock.LockKeys;
+import dev.flotilla.client.lock.Contender.Step;
+import dev.flotilla.client.lock.Contender;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.routing.CallOptions;
@@ -8,29 +11,19 @@ import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
-import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.Query;
-import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import dev.flotilla.proto.mvcc.v1.TxnResponse;
 import dev.flotilla.range.KeyInterval;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * A call that waits for a lock or an election. It puts its key, then waits until no older key is
- * left. State is confined to the event loop.
- *
- * <p>The key is deleted when the call ends without success. But a client that lost its connection
- * may have retried with the same lease and acquired the lock with the same key. So every call that
- * finds its key present writes it again, and only the call that wrote it last removes it. The
- * rewrite is skipped if this balancer has already granted the lock to that key. A key that held the
- * lock before the call is never deleted, because its client may rely on it.
+ * A call that waits for a lock or an election. It performs the steps of a {@link Contender}, and
+ * leaves the queue when the call ends without success. State is confined to the event loop.
  */
 final class LockWaiter<A> extends OpenCall<A> {
   /**
@@ -52,19 +45,12 @@ final class LockWaiter<A> extends OpenCall<A> {
   private final Function<Acquired, A> response;
   private final List<Watcher> watchers = new ArrayList<>();
   private long lease;
-  private ByteString key;
-  private long createRevision;
+  private Contender contender;
 
-  /** Revision at which this call wrote the key; 0 = it did not, or must leave the key alone. */
-  private long writtenAt;
-
-  /** Whether another call created the key and may hold the lock with it. */
-  private boolean shared;
-
-  /** Whether the last write was retried. Its result may then be stale. */
-  private boolean retried;
-
+  /** Whether the call has seen its place in the queue. */
   private boolean waited;
+
+  private boolean granted;
 
   /**
    * Must be called from the gRPC service method.
@@ -84,20 +70,25 @@ final class LockWaiter<A> extends OpenCall<A> {
     super(queues.calls, call, client);
     this.queues = queues;
     this.name = name;
-    this.key = QueueRequests.key(name, lease);
     this.value = value;
     this.lease = lease;
     this.expiredMessage = expiredMessage;
     this.response = response;
+    this.contender = contender();
     loop.execute(() -> {
       queues.calls.add(this);
       start();
     });
   }
 
+  private Contender contender() {
+    ByteString key = LockKeys.key(name, lease);
+    return new Contender(name, value, lease, created -> queues.wasGranted(key, created));
+  }
+
   private void start() {
     if (lease != 0 || ended) {
-      enqueue();
+      advance();
       return;
     }
     GrantLease grant = GrantLease.newBuilder().setTtlSeconds(LEASE_SECONDS).build();
@@ -106,59 +97,26 @@ final class LockWaiter<A> extends OpenCall<A> {
         (answer, error) -> {
           if (error == null) {
             lease = answer.result().getLease();
-            key = QueueRequests.key(name, lease);
-            enqueue();
+            contender = contender();
+            advance();
           } else {
             recover(EtcdErrors.statusOf(error), this::start);
           }
         });
   }
 
-  private void enqueue() {
-    RequestOp oldest = QueueRequests.range(QueueRequests.oldest(name));
-    write(
-        QueueRequests.ifCreatedAt(key, 0)
-            .addSuccess(QueueRequests.put(key, value, lease))
-            .addSuccess(oldest)
-            .addFailure(QueueRequests.get(key))
-            .addFailure(oldest),
-        (txn, header) -> {
-          if (txn.getSucceeded()) {
-            createRevision = header.getRevision();
-            shared = false;
-            wrote(txn, header);
-            return;
-          }
-          KeyValue present = txn.getResponses(0).getResponseRange().getKvs(0);
-          createRevision = present.getCreateRevision();
-          shared = true;
-          if (present.getValue().equals(value) && queues.wasGranted(key, createRevision)) {
-            checkOldest(txn, header);
-          } else {
-            claim();
-          }
-        });
-  }
-
-  private void claim() {
-    write(
-        QueueRequests.ifCreatedAt(key, createRevision)
-            .addSuccess(QueueRequests.put(key, value, lease))
-            .addSuccess(QueueRequests.range(QueueRequests.oldest(name))),
-        (txn, header) -> {
-          if (txn.getSucceeded()) {
-            wrote(txn, header);
-          } else {
-            enqueue();
-          }
-        });
-  }
-
-  private void write(TxnRequest.Builder txn, BiConsumer<TxnResponse, ResponseHeader> then) {
+  /** Sends the next request. Waiting and success follow only from a read. */
+  private void advance() {
     if (ended) {
       removeKey();
-      return;
+    } else if (contender.step() instanceof Step.Write write) {
+      write(write.txn());
+    } else if (contender.step() instanceof Step.Read read) {
+      read(read.query());
     }
+  }
+
+  private void write(TxnRequest txn) {
     // Authorised only once: a permission revoked later must not hide the first attempt's outcome.
     loop.whenDone(
         store.authorise(Command.newBuilder().setTxn(txn).build(), call),
@@ -166,11 +124,11 @@ final class LockWaiter<A> extends OpenCall<A> {
           if (ended) {
             removeKey();
           } else if (error != null) {
-            recover(EtcdErrors.statusOf(error), this::enqueue);
+            recover(EtcdErrors.statusOf(error), this::advance);
           } else if (queues.session.begin() instanceof CallerIdentity identity) {
-            write(txn.build(), identity, MAX_ATTEMPTS, then);
+            write(txn, identity, MAX_ATTEMPTS);
           } else {
-            loop.retry(() -> write(txn, then)); // too many writes in flight
+            loop.retry(this::advance); // too many writes in flight
           }
         });
   }
@@ -179,11 +137,7 @@ final class LockWaiter<A> extends OpenCall<A> {
    * Retries a write until its outcome is known, even after the call has ended. Otherwise an
    * orphaned key could acquire the lock.
    */
-  private void write(
-      TxnRequest txn,
-      CallerIdentity identity,
-      int attemptsLeft,
-      BiConsumer<TxnResponse, ResponseHeader> then) {
+  private void write(TxnRequest txn, CallerIdentity identity, int attemptsLeft) {
     CallOptions options = new CallOptions(ended ? 0 : call.options().timeoutNanos(), identity);
     loop.whenDone(
         store.execute(txn, options),
@@ -193,15 +147,15 @@ final class LockWaiter<A> extends OpenCall<A> {
             if (call.needsLeader()) {
               fail(status);
             }
-            loop.after(LockQueues.RETRY_NANOS, () -> write(txn, identity, attemptsLeft - 1, then));
+            loop.after(LockQueues.RETRY_NANOS, () -> write(txn, identity, attemptsLeft - 1));
             return;
           }
           queues.session.end(identity.seq());
-          retried = attemptsLeft < MAX_ATTEMPTS;
           if (error == null) {
-            then.accept(answer.result().getTxn(), store.header(answer));
+            contender.wrote(answer.result());
+            advance();
           } else {
-            recover(status, this::enqueue);
+            recover(status, this::advance);
           }
         });
   }
@@ -221,66 +175,32 @@ final class LockWaiter<A> extends OpenCall<A> {
     }
   }
 
-  private void wrote(TxnResponse txn, ResponseHeader header) {
-    writtenAt = shared && isOldest(txn) ? 0 : header.getRevision();
-    checkOldest(txn, header);
-  }
-
-  private boolean isOldest(TxnResponse txn) {
-    KeyValue oldest = txn.getResponses(1).getResponseRange().getKvs(0);
-    return oldest.getCreateRevision() == createRevision;
-  }
-
-  private void checkOldest(TxnResponse txn, ResponseHeader header) {
-    if (isOldest(txn) && !retried) {
-      succeed(header);
-    } else {
-      findPredecessor();
-    }
-  }
-
-  private void findPredecessor() {
-    if (ended) {
-      removeKey();
-      return;
-    }
-    TxnRequest txn =
-        TxnRequest.newBuilder()
-            .addSuccess(QueueRequests.get(key))
-            .addSuccess(QueueRequests.range(QueueRequests.before(name, createRevision)))
-            .build();
+  private void read(Query query) {
     loop.whenDone(
-        store.read(Query.newBuilder().setTxn(txn).build(), call),
+        store.read(query, call),
         (answer, error) -> {
           if (ended) {
             removeKey();
-          } else if (error == null) {
-            decide(answer);
+          } else if (error != null) {
+            recover(EtcdErrors.statusOf(error), this::advance);
           } else {
-            recover(EtcdErrors.statusOf(error), this::findPredecessor);
+            waited = true;
+            contender.read(answer.result());
+            switch (contender.step()) {
+              case Step.Await await -> {
+                awaitDelete(await.predecessor(), await.revision(), answer);
+                awaitDelete(contender.key(), await.revision(), answer);
+              }
+              case Step.Acquired _ -> succeed(store.header(answer));
+              case Step.Write _, Step.Read _ -> advance();
+            }
           }
         });
   }
 
-  private void decide(MvccAnswer.Read answer) {
-    TxnResponse txn = answer.result().getTxn();
-    List<KeyValue> own = txn.getResponses(0).getResponseRange().getKvsList();
-    List<KeyValue> before = txn.getResponses(1).getResponseRange().getKvsList();
-    waited = true;
-    if (own.isEmpty() || own.getFirst().getCreateRevision() != createRevision) {
-      writtenAt = 0;
-      enqueue(); // fails if the lease has expired
-    } else if (before.isEmpty()) {
-      succeed(store.header(answer));
-    } else {
-      awaitDelete(before.getFirst().getKey(), answer);
-      awaitDelete(key, answer);
-    }
-  }
-
-  private void awaitDelete(ByteString awaited, MvccAnswer.Read now) {
+  private void awaitDelete(ByteString awaited, long from, MvccAnswer.Read now) {
     Watcher watcher =
-        new Watcher(KeyInterval.ofKey(awaited), false, now.result().getRevision() + 1) {
+        new Watcher(KeyInterval.ofKey(awaited), false, from) {
           @Override
           protected boolean isReady() {
             return true;
@@ -310,7 +230,8 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private void recheck() {
     stopWatching();
-    findPredecessor();
+    contender.recheck();
+    advance();
   }
 
   private void stopWatching() {
@@ -324,8 +245,10 @@ final class LockWaiter<A> extends OpenCall<A> {
       removeKey();
       return;
     }
-    writtenAt = 0; // the client now owns the key
+    granted = true; // the key belongs to the client
     end();
+    ByteString key = contender.key();
+    long createRevision = contender.createRevision();
     queues.noteGranted(key, createRevision);
     client.onNext(response.apply(new Acquired(key, createRevision, lease, header)));
     client.onCompleted();
@@ -338,9 +261,8 @@ final class LockWaiter<A> extends OpenCall<A> {
   }
 
   private void removeKey() {
-    if (writtenAt != 0) {
-      queues.removeKey(key, writtenAt);
-      writtenAt = 0;
+    if (!granted) {
+      contender.leave().ifPresent(queues::removeKey);
     }
   }
 }

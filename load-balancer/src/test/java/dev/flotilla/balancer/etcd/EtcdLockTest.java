@@ -183,4 +183,48 @@ final class EtcdLockTest {
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessage("UNKNOWN: etcdserver: requested lease not found");
   }
+
+  @Test
+  void onlyContendersForTheSameNameDelayALock() {
+    grant(1, 100);
+    grant(2, 100);
+    etcd.put("L/last-run", "yesterday");
+    etcd.put("L/2024", "a name that looks like a lease");
+    locks.lock(lock(1).toBuilder().setName(ByteString.copyFromUtf8("L/a")).build());
+
+    assertThat(locks.lock(lock(2)).getKey().toStringUtf8()).isEqualTo("L/2");
+  }
+
+  @Test
+  void aPlainKeyInAContendersPlaceDoesNotOvertakeTheHolder() throws InterruptedException {
+    etcd.put("L/2", "older than the holder");
+    grant(1, 100);
+    grant(2, 100);
+    locks.lock(lock(1));
+    long held = etcd.revision();
+
+    Received<LockRequest, LockResponse> second = ask(2);
+    await().until(() -> etcd.revision() == held + 2);
+    assertThat(second.isEmpty()).isTrue();
+
+    unlock("L/1");
+    assertThat(second.next().getKey().toStringUtf8()).isEqualTo("L/2");
+  }
+
+  @Test
+  void aHolderIsFoundBehindSeveralPagesOfOtherKeys() throws InterruptedException {
+    for (int i = 0; i < 40; i++) {
+      etcd.put("L/0" + "x".repeat(1_000) + i, "");
+    }
+    grant(1, 100);
+    grant(2, 100);
+    locks.lock(lock(1));
+    Received<LockRequest, LockResponse> second = ask(2);
+    await().until(() -> keys().contains("L/2"));
+    locks.lock(lock(1)); // a round trip behind the second call
+    assertThat(second.isEmpty()).isTrue();
+
+    unlock("L/1");
+    assertThat(second.next().getKey().toStringUtf8()).isEqualTo("L/2");
+  }
 }

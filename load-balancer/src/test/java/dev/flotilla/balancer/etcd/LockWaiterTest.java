@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.lock.LockKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -72,8 +73,7 @@ final class LockWaiterTest {
       execute(
           Command.newBuilder()
               .setTxn(
-                  TxnRequest.newBuilder()
-                      .addSuccess(QueueRequests.delete(QueueRequests.key(NAME, lease)))));
+                  TxnRequest.newBuilder().addSuccess(LockKeys.delete(LockKeys.key(NAME, lease)))));
     }
   }
 
@@ -95,7 +95,7 @@ final class LockWaiterTest {
   }
 
   private long keys() {
-    Query all = Query.newBuilder().setRange(QueueRequests.oldest(NAME)).build();
+    Query all = Query.newBuilder().setRange(LockKeys.candidates(NAME)).build();
     return balancers
         .getFirst()
         .store

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.lock.LockKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -46,7 +47,7 @@ final class RangeCallTest {
       ByteString key = PREFIX.concat(ByteString.copyFromUtf8("%02d".formatted(i)));
       store
           .execute(
-              TxnRequest.newBuilder().addSuccess(QueueRequests.put(key, value, 0)).build(),
+              TxnRequest.newBuilder().addSuccess(LockKeys.put(key, value, 0)).build(),
               CallOptions.DEFAULT)
           .join();
     }

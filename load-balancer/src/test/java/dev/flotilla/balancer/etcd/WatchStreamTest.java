@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.lock.LockKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -56,7 +57,7 @@ final class WatchStreamTest {
     ByteString value = ByteString.copyFrom(new byte[bytes]);
     store
         .execute(
-            TxnRequest.newBuilder().addSuccess(QueueRequests.put(KEY, value, 0)).build(),
+            TxnRequest.newBuilder().addSuccess(LockKeys.put(KEY, value, 0)).build(),
             CallOptions.DEFAULT)
         .join();
   }

@@ -1,0 +1,98 @@
+package dev.flotilla.client.lock;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.mvcc.v1.Compare;
+import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** The keys of locks and elections, and the requests that read and write them. */
+public final class LockKeys {
+  private LockKeys() {}
+
+  public static ByteString prefix(ByteString name) {
+    return below(name, "");
+  }
+
+  public static ByteString key(ByteString name, long lease) {
+    return below(name, Long.toString(lease, 16));
+  }
+
+  private static ByteString below(ByteString name, String rest) {
+    return name.concat(ByteString.copyFromUtf8("/" + rest));
+  }
+
+  /** Whether a key is named after its own lease. Some of etcd's clients write it in decimal. */
+  static boolean isContender(ByteString name, KeyValue kv) {
+    long lease = kv.getLease();
+    return lease != 0
+        && (kv.getKey().equals(key(name, lease))
+            || kv.getKey().equals(below(name, Long.toString(lease))));
+  }
+
+  /** Reads the keys below the name that begin like a number. They include all contenders. */
+  public static RangeRequest.Builder candidates(ByteString name) {
+    return RangeRequest.newBuilder()
+        .setKey(below(name, "-"))
+        .setRangeEnd(below(name, "g"))
+        .setKeysOnly(true);
+  }
+
+  /** The key that holds the lock, among the answer to {@link #candidates}. */
+  public static Optional<ByteString> holder(ByteString name, List<KeyValue> candidates) {
+    return candidates.stream()
+        .filter(kv -> isContender(name, kv))
+        .min(Comparator.comparingLong(KeyValue::getCreateRevision))
+        .map(KeyValue::getKey);
+  }
+
+  /** Replaces the value if the key still has this create revision. */
+  public static TxnRequest.Builder proclaim(ByteString key, long createRevision, ByteString value) {
+    PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setValue(value);
+    return ifCreatedAt(key, createRevision)
+        .addSuccess(RequestOp.newBuilder().setRequestPut(put.setIgnoreLease(true)));
+  }
+
+  public static RequestOp put(ByteString key, ByteString value, long lease) {
+    return RequestOp.newBuilder()
+        .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease))
+        .build();
+  }
+
+  public static RequestOp delete(ByteString key) {
+    return RequestOp.newBuilder()
+        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
+        .build();
+  }
+
+  /**
+   * @param revision 0 = there is no such key
+   */
+  public static TxnRequest.Builder ifCreatedAt(ByteString key, long revision) {
+    return TxnRequest.newBuilder().addCompare(createdAt(key, revision));
+  }
+
+  static Compare.Builder createdAt(ByteString key, long revision) {
+    return Compare.newBuilder()
+        .setKey(key)
+        .setTarget(Compare.CompareTarget.CREATE)
+        .setCreateRevision(revision);
+  }
+
+  static TxnRequest deleteIfWrittenAt(ByteString key, long revision) {
+    return TxnRequest.newBuilder()
+        .addCompare(
+            Compare.newBuilder()
+                .setKey(key)
+                .setTarget(Compare.CompareTarget.MOD)
+                .setModRevision(revision))
+        .addSuccess(delete(key))
+        .build();
+  }
+}
