@@ -42,7 +42,7 @@ public record KvSettings(
    *
    * @throws IllegalArgumentException when a value is out of range
    */
-  static KvSettings of(Settings settings) {
+  public static KvSettings of(Settings settings) {
     return new KvSettings(
         settings.getMaxKeyBytes() == 0 ? DEFAULT.maxKeyBytes : settings.getMaxKeyBytes(),
         settings.getMaxValueBytes() == 0 ? DEFAULT.maxValueBytes : settings.getMaxValueBytes(),
@@ -55,7 +55,7 @@ public record KvSettings(
             : settings.getSessionRetiredMillis());
   }
 
-  Settings toProto() {
+  public Settings toProto() {
     return Settings.newBuilder()
         .setMaxKeyBytes(maxKeyBytes)
         .setMaxValueBytes(maxValueBytes)

@@ -38,6 +38,11 @@ public interface StateMachine extends AutoCloseable {
    */
   byte[] query(byte[] query, long groupMillis);
 
+  /** Answers a query of a node, which may be privileged like an own command. */
+  default byte[] queryOwn(byte[] query, long groupMillis) {
+    return query(query, groupMillis);
+  }
+
   /** Makes the state durable and returns the position that a restart would recover. */
   AppliedPosition flush();
 
