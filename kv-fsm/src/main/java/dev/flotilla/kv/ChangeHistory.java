@@ -1,10 +1,14 @@
 package dev.flotilla.kv;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.MovedIn;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
@@ -55,6 +59,16 @@ final class ChangeHistory {
     index = entryIndex;
   }
 
+  /** The entry being applied, or the last one. */
+  long index() {
+    return index;
+  }
+
+  /** Slots have arrived. Stored as a change of the empty key, which no client can write. */
+  void mark(MovedIn arrival) {
+    add(ByteString.EMPTY, 0, arrival.toByteString());
+  }
+
   /** A key was deleted, or has expired. */
   void remove(byte[] recordKey, long revision) {
     put(recordKey, revision, null);
@@ -64,6 +78,10 @@ final class ChangeHistory {
     ByteString key =
         UnsafeByteOperations.unsafeWrap(
             recordKey, KeyCodec.HEAD_BYTES, KeyCodec.userKeyBytes(recordKey));
+    add(key, revision, value);
+  }
+
+  private void add(ByteString key, long revision, @Nullable ByteString value) {
     int size = ChangeBuffer.sizeOf(key, value);
     if (size > maxBytes) {
       changes.truncateFrom(0);
@@ -85,11 +103,11 @@ final class ChangeHistory {
   }
 
   /** Reads a page. It ends between two entries, unless one entry alone is larger than a page. */
-  QueryResult read(ReadEvents query) {
+  QueryResult.Builder read(ReadEvents query) {
     if (query.getRevision() < oldest) {
-      return state().setStatus(Status.STATUS_COMPACTED).build();
+      return state().setStatus(Status.STATUS_COMPACTED);
     }
-    return state().setEvents(page(query)).build();
+    return state().setEvents(page(query));
   }
 
   private EventPage page(ReadEvents query) {
@@ -108,8 +126,9 @@ final class ChangeHistory {
       if (events.size() == MAX_PAGE_EVENTS || pageBytes >= MAX_PAGE_BYTES) {
         return endBefore(entry, offset, events, query.getRevision());
       }
-      if (interval == null || interval.contains(changes.key(at))) {
-        Event event = eventAt(at);
+      ByteString key = changes.key(at);
+      if (key.isEmpty() || interval == null || interval.contains(key)) {
+        Event event = key.isEmpty() ? markerAt(at) : eventAt(at, key);
         events.add(event);
         pageBytes += event.getSerializedSize();
       }
@@ -120,10 +139,20 @@ final class ChangeHistory {
         .build();
   }
 
-  private Event eventAt(long position) {
+  private Event markerAt(long position) {
+    return Event.newBuilder()
+        .setKv(KeyValue.newBuilder().setModRevision(changes.index(position)))
+        .setMovedIn(
+            requireNonNull(
+                Messages.parse(
+                    MovedIn.parser(), requireNonNull(changes.value(position)).toByteArray())))
+        .build();
+  }
+
+  private Event eventAt(long position, ByteString key) {
     KeyValue.Builder kv =
         KeyValue.newBuilder()
-            .setKey(changes.key(position))
+            .setKey(key)
             .setModRevision(changes.index(position))
             .setVersion(changes.revision(position));
     ByteString value = changes.value(position);

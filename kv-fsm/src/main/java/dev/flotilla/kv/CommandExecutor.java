@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Add;
@@ -9,6 +10,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Touch;
@@ -22,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Executes one command. Never throws for any client input: every replica must give the same answer
  * (H30).
  *
- * <p>Checks run in this order: valid command; slot owned now, when the command is applied, not when
- * it was sent; size limits; duplicate; condition. Answers of the checks before the duplicate check
- * are not stored in the session: a retry fails again, or goes to the slot's owner.
+ * <p>Checks run in this order: valid command; slot served now, when the command is applied, not
+ * when it was sent; size limits; duplicate; condition. Answers of the checks before the duplicate
+ * check are not stored in the session: a retry fails again, or goes to the slot's owner.
  */
 final class CommandExecutor {
   /** Keeps a slot's later revisions far from overflow. */
@@ -33,19 +35,29 @@ final class CommandExecutor {
   private final KvState state;
   private final SessionTable sessions;
   private final KeyValues keyValues;
+  private final MoveExecutor moves;
 
-  CommandExecutor(KvState state, SessionTable sessions, KeyValues keyValues) {
+  CommandExecutor(KvState state, SessionTable sessions, KeyValues keyValues, MoveExecutor moves) {
+    this.moves = moves;
     this.state = state;
     this.sessions = sessions;
     this.keyValues = keyValues;
   }
 
   /**
-   * @param fromClient whether a client sent it. Clients may not assign slots: an assignment takes
-   *     the keys of all other slots out of service
+   * @param fromClient whether a client sent it. Clients may not assign or move slots, which takes
+   *     keys out of service
+   * @throws IllegalStateException for an own command that this version does not know
    */
-  CommandResult execute(byte[] bytes, boolean fromClient) {
+  MessageLite execute(byte[] bytes, boolean fromClient) {
     Command command = Messages.parse(Command.parser(), bytes);
+    if (!fromClient && (command == null || command.getOpCase() == Command.OpCase.OP_NOT_SET)) {
+      MoveCommand step = MoveExecutor.parse(bytes);
+      if (step == null) {
+        throw new IllegalStateException("the log holds a command of a later version; upgrade");
+      }
+      return moves.execute(step);
+    }
     if (command == null) {
       return invalid("not a command");
     }
@@ -61,10 +73,14 @@ final class CommandExecutor {
     };
   }
 
-  /** Deletes free disk space, and so do ticks, which remove expired keys. */
+  /** Deletes free disk space, and so do ticks, which remove expired keys, and moves to others. */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
-    return command != null && (command.hasDelete() || command.hasTick());
+    return command != null
+        && (command.hasDelete()
+            || command.hasTick()
+            || (command.getOpCase() == Command.OpCase.OP_NOT_SET
+                && MoveExecutor.freesSpace(bytes)));
   }
 
   private CommandResult put(Command command, Put put) {
@@ -131,8 +147,9 @@ final class CommandExecutor {
       return invalid("the key is empty");
     }
     int slot = Slots.of(key.toByteArray());
-    if (!table.owns(slot)) {
-      return withEpoch(Status.STATUS_WRONG_SHARD);
+    state.countRequest();
+    if (!state.serves(slot)) {
+      return withEpoch(state.refusal(slot));
     }
     if (key.size() > table.settings().maxKeyBytes()) {
       return invalid("the key is too long");

@@ -10,8 +10,7 @@ import dev.flotilla.kv.state.RecordWriter;
  *
  * @param revision slotRev at the last write
  * @param createRevision slotRev at the write that created the key
- * @param changeRevision slotRev at the last change, including TTL updates; lets a slot move copy
- *     only newer records
+ * @param changeRevision slotRev at the last change, including TTL updates
  * @param expiresAtMillis on the replicated clock; 0 = never
  * @param valueOffset offset of the value in {@code bytes}
  */

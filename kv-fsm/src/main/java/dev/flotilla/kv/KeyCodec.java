@@ -3,6 +3,7 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordKeys;
+import java.util.Arrays;
 
 /** Encodes and decodes engine keys; see {@link RecordFormat}. */
 final class KeyCodec {
@@ -13,12 +14,16 @@ final class KeyCodec {
   /** Key prefix of the ordered key index. */
   static final int ORDERED = 0xFFFD;
 
+  /** Key prefix of {@link DeferredExpiry}. */
+  static final int DEFERRED = 0xFFFC;
+
   private static final int AREA_BYTES = 2;
 
   /** Slot and type. */
   static final int HEAD_BYTES = 3;
 
   static final byte[] SLOT_TABLE = RecordKeys.group(0x01);
+  static final byte[] TRANSFERS = RecordKeys.group(0x02);
 
   private KeyCodec() {}
 
@@ -54,6 +59,17 @@ final class KeyCodec {
   /** Extracts the user key from an ordered-index key. */
   static ByteString orderedKey(byte[] indexKey) {
     return UnsafeByteOperations.unsafeWrap(indexKey, AREA_BYTES, indexKey.length - AREA_BYTES);
+  }
+
+  /** The key under which a record's entry of the expiry index waits. */
+  static byte[] deferred(byte[] recordKey) {
+    byte[] key = RecordKeys.allocate(DEFERRED, recordKey.length);
+    System.arraycopy(recordKey, 0, key, AREA_BYTES, recordKey.length);
+    return key;
+  }
+
+  static byte[] deferredRecord(byte[] deferredKey) {
+    return Arrays.copyOfRange(deferredKey, AREA_BYTES, deferredKey.length);
   }
 
   static int slotOf(byte[] key) {

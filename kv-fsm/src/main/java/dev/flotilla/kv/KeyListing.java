@@ -23,7 +23,7 @@ final class KeyListing {
   private static final int MAX_READ_BYTES = 8 << 20;
 
   private final KvEngine engine;
-  private final OwnedSlots table;
+  private final KvState state;
   private final long nowMillis;
   private final List list;
   private final KeyInterval range;
@@ -39,11 +39,13 @@ final class KeyListing {
 
   KeyListing(KvEngine engine, KvState state, List list, long nowMillis) {
     this.engine = engine;
-    this.table = state.slotTable();
+    this.state = state;
     this.nowMillis = nowMillis;
     this.list = list;
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
-    this.result = QueryExecutor.result(state, Status.STATUS_OK, nowMillis);
+    this.result =
+        QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
+            .setFrozen(state.transfers().frozen());
   }
 
   QueryResult run() {
@@ -78,13 +80,13 @@ final class KeyListing {
     return !truncated;
   }
 
-  /** Adds a key unless it has expired or its slot is not owned. False if the page is full. */
+  /** Adds a key unless it has expired or its slot is not served. False if the page is full. */
   private boolean add(ByteString name) {
     if (readBytes >= MAX_READ_BYTES) {
       return false;
     }
     int slot = Slots.of(name.toByteArray());
-    if (!table.owns(slot)) {
+    if (!state.serves(slot)) {
       return true;
     }
     byte[] stored = engine.get(KeyCodec.data(slot, name));

@@ -8,7 +8,7 @@ import java.util.List;
  * KvStateMachine#wake()}) until the group has an assignment; only the assignment in the log is
  * valid.
  *
- * @param genesisEpoch epoch of the first slot table; 0 = the group starts without slots
+ * @param genesisEpoch epoch of the first slot table; 0 = the group proposes none
  * @param genesisSlots must not overlap
  */
 public record KvOptions(long genesisEpoch, List<SlotRange> genesisSlots, KvSettings settings) {
@@ -21,6 +21,11 @@ public record KvOptions(long genesisEpoch, List<SlotRange> genesisSlots, KvSetti
 
   public KvOptions(long genesisEpoch, List<SlotRange> genesisSlots) {
     this(genesisEpoch, genesisSlots, KvSettings.DEFAULT);
+  }
+
+  /** For a group that joins a running cluster, and gets its slots by moves. */
+  public static KvOptions withoutSlots(KvSettings settings) {
+    return new KvOptions(1, List.of(), settings);
   }
 
   public static KvOptions unassigned() {

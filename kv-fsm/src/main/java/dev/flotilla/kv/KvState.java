@@ -1,7 +1,9 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +16,12 @@ final class KvState extends ReplicatedState {
   private final long[] slotRevisions = new long[Slots.COUNT];
   private final ChangeHistory history;
   private final SessionFilter sessions = new SessionFilter(this);
+  private final DeferredExpiry deferred = new DeferredExpiry(this);
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
+  private Transfers transfers = Transfers.NONE;
+  private @Nullable Exporter exporter;
+  private long requests;
 
   KvState(KvEngine engine, int historyBytes) {
     super(engine);
@@ -32,6 +38,23 @@ final class KvState extends ReplicatedState {
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
+    byte[] moves = get(KeyCodec.TRANSFERS);
+    transfers = moves == null ? Transfers.NONE : Transfers.decode(moves);
+    exporter = null; // it has not seen how the records changed
+    deferred.load();
+  }
+
+  @Override
+  protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {
+    if (exporter != null) {
+      exporter.replaced(new SlotRecord(key, after), digestChange);
+    }
+  }
+
+  /** Call when a move has written or deleted the slot's revision or one of its sessions. */
+  void forgetCached(int slot) {
+    slotRevisions[slot] = NOT_LOADED;
+    sessions.reset(slot);
   }
 
   @Override
@@ -39,9 +62,13 @@ final class KvState extends ReplicatedState {
     return sessions.add(key) ? null : get(key);
   }
 
-  /** Replaces a data record, and updates the counts and the ordered key index. */
-  void replaceDataRecord(byte[] key, @Nullable DataRecord before, byte @Nullable [] after) {
-    replace(key, before == null ? null : before.bytes(), after);
+  /**
+   * Replaces a data record, and updates the counts and the ordered key index.
+   *
+   * @return the change of the digest
+   */
+  long replaceDataRecord(byte[] key, @Nullable DataRecord before, byte @Nullable [] after) {
+    long change = replace(key, before == null ? null : before.bytes(), after);
     if (before == null && after != null) {
       staged().put(KeyCodec.ordered(key), EMPTY);
     } else if (before != null && after == null) {
@@ -53,6 +80,7 @@ final class KvState extends ReplicatedState {
     if (after != null) {
       count(1, KeyCodec.userKeyBytes(key) + DataRecord.parse(after).valueBytes());
     }
+    return change;
   }
 
   /** Increments and returns the slot's revision. */
@@ -89,9 +117,52 @@ final class KvState extends ReplicatedState {
     staged().put(KeyCodec.SLOT_TABLE, slotTableRecord);
   }
 
+  /** Whether clients may read and write the slot. */
+  boolean serves(int slot) {
+    return slotTable.owns(slot) && !transfers.pauses(slot);
+  }
+
+  /** The answer for a slot that is not served. */
+  Status refusal(int slot) {
+    return transfers.pauses(slot) ? Status.STATUS_SLOT_MOVING : Status.STATUS_WRONG_SHARD;
+  }
+
+  Transfers transfers() {
+    return transfers;
+  }
+
+  void setTransfers(Transfers changed) {
+    transfers = changed;
+    staged().put(KeyCodec.TRANSFERS, changed.encode());
+  }
+
+  DeferredExpiry deferred() {
+    return deferred;
+  }
+
+  @Nullable Exporter exporter() {
+    return exporter;
+  }
+
+  void setExporter(@Nullable Exporter running) {
+    exporter = running;
+  }
+
+  /** Counts a client's request, so that a move can tell whether it competes with clients. */
+  void countRequest() {
+    requests++;
+  }
+
+  long requests() {
+    return requests;
+  }
+
   @Override
   protected byte[] groupRecord() {
-    return slotTableRecord;
+    // Before its first move, a group has the same hash in every version.
+    return transfers.any()
+        ? new RecordWriter(0).writeBytes(slotTableRecord).writeBytes(transfers.encode()).toArray()
+        : slotTableRecord;
   }
 
   KvStats stats() {

@@ -3,9 +3,11 @@ package dev.flotilla.kv;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
@@ -14,7 +16,8 @@ import java.util.Optional;
 
 /**
  * The key-value state machine of one group. Its commands, queries and results are {@code Command},
- * {@code CommandResult}, {@code Query} and {@code QueryResult} of kv.proto, as bytes.
+ * {@code CommandResult}, {@code Query} and {@code QueryResult} of kv.proto, as bytes. Nodes may
+ * also send those of move.proto.
  */
 public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** A hint for the engine: keys with a two-byte prefix of at least this value need fast scans. */
@@ -30,6 +33,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final KeyValues keyValues;
   private final CommandExecutor commands;
   private final QueryExecutor queries;
+  private final MoveQueries moveQueries;
   private volatile KvStats stats;
 
   /** Loads the state from the engine. Closing the state machine closes the engine. */
@@ -45,7 +49,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     this.options = options;
     sessions = new SessionTable(state(), expiry(), () -> state().slotTable().settings());
     keyValues = new KeyValues(state(), expiry());
-    commands = new CommandExecutor(state(), sessions, keyValues);
+    commands =
+        new CommandExecutor(
+            state(), sessions, keyValues, new MoveExecutor(state(), sessions, expiry()));
+    moveQueries = new MoveQueries(state());
     queries = new QueryExecutor(engine, state());
     stats = state().stats();
   }
@@ -53,10 +60,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   protected void begin(CommittedEntry entry) {
     state().history().begin(entry.index());
+    state().deferred().resume(expiry());
   }
 
   @Override
   protected void sweep(ExpiryIndex.Due due) {
+    if (state().transfers().holds(KeyCodec.slotOf(due.recordKey()))) {
+      state().deferred().defer(due, expiry());
+      return;
+    }
     switch (KeyCodec.typeOf(due.recordKey())) {
       case KeyCodec.TYPE_SESSION -> sessions.sweep(due);
       case KeyCodec.TYPE_DATA -> keyValues.sweep(due);
@@ -80,6 +92,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
+  public byte[] queryOwn(byte[] query, long groupMillis) {
+    checkUsable();
+    MoveQuery move = Messages.parse(MoveQuery.parser(), query);
+    return move == null || move.getOpCase() == MoveQuery.OpCase.OP_NOT_SET
+        ? answer(query, groupMillis)
+        : moveQueries.execute(move, groupMillis).toByteArray();
+  }
+
+  @Override
   protected void changed() {
     stats = state().stats();
   }
@@ -96,6 +117,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (state().slotTable().epoch() == 0 && options.genesisEpoch() != 0) {
       return Optional.of(new Wake(0, genesis()));
     }
+    if (state().deferred().canResume()) {
+      return Optional.of(new Wake(0, tick(applied().index())));
+    }
     return wakeForExpiry(KvStateMachine::tick);
   }
 
@@ -107,9 +131,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return afterIndex == 0 ? TICK : encode(Tick.newBuilder().setAfterIndex(afterIndex));
   }
 
+  /** A group is in service from its first assignment on, even one without slots. */
   @Override
   public Optional<String> outOfService() {
-    return stats.ownedSlots() > 0 ? Optional.empty() : Optional.of("owns no slots");
+    return stats.epoch() > 0 ? Optional.empty() : Optional.of("owns no slots");
   }
 
   @Override

@@ -8,8 +8,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The slots this group owns, at one epoch. Immutable. In the stored format each range of slots has
- * a state and an epoch, so that slots in the middle of a move fit into the same format.
+ * The slots this group owns, at one epoch. Immutable. A frozen slot is owned until it is released;
+ * {@link Transfers} has the state of moves.
  */
 final class OwnedSlots {
   /** Before the first assignment. */
@@ -52,6 +52,24 @@ final class OwnedSlots {
 
   boolean owns(int slot) {
     return owned.get(slot);
+  }
+
+  boolean ownsAll(BitSet slots) {
+    return slots.stream().allMatch(owned::get);
+  }
+
+  /** After an incoming move. The epoch may be older than that of the group's outgoing move. */
+  OwnedSlots with(BitSet slots, long moveEpoch) {
+    BitSet more = (BitSet) owned.clone();
+    more.or(slots);
+    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, more);
+  }
+
+  /** After an outgoing move. */
+  OwnedSlots without(BitSet slots, long moveEpoch) {
+    BitSet fewer = (BitSet) owned.clone();
+    fewer.andNot(slots);
+    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, fewer);
   }
 
   int ownedCount() {

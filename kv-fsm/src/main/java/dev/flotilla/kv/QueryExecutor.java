@@ -5,10 +5,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.List;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.slot.Slots;
+import java.util.function.Supplier;
 
 /**
  * Answers queries. It checks ownership too, because the slot may have moved since the client sent
@@ -16,6 +18,9 @@ import dev.flotilla.slot.Slots;
  * advances without writes.
  */
 final class QueryExecutor {
+  private static final String UPDATE_CLIENT =
+      "slots have moved between groups, which this client cannot follow; update the client jar";
+
   private final KvEngine engine;
   private final KvState state;
 
@@ -37,11 +42,34 @@ final class QueryExecutor {
     }
     return switch (query.getOpCase()) {
       case GET -> get(query.getGet(), nowMillis);
-      case LIST -> new KeyListing(engine, state, query.getList(), nowMillis).run();
-      case EVENTS -> state.history().read(query.getEvents());
-      case STATE -> state.history().state().build();
+      case LIST -> list(query.getList(), nowMillis);
+      case EVENTS ->
+          history(
+              query.getEvents().getFollowsMoves(), () -> state.history().read(query.getEvents()));
+      case STATE -> history(query.getState().getFollowsMoves(), state.history()::state);
       case OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
     };
+  }
+
+  private QueryResult list(List list, long nowMillis) {
+    state.countRequest();
+    return state.transfers().any() && !list.getFollowsMoves()
+        ? invalid(nowMillis, UPDATE_CLIENT)
+        : new KeyListing(engine, state, list, nowMillis).run();
+  }
+
+  private MessageLite history(
+      boolean followsMoves, Supplier<dev.flotilla.proto.mvcc.v1.QueryResult.Builder> read) {
+    if (state.transfers().any() && !followsMoves) {
+      return dev.flotilla.proto.mvcc.v1.QueryResult.newBuilder()
+          .setStatus(dev.flotilla.proto.mvcc.v1.Status.STATUS_INVALID)
+          .setMessage(UPDATE_CLIENT)
+          .build();
+    }
+    return read.get()
+        .setEpoch(state.slotTable().epoch())
+        .setFrozen(state.transfers().frozen())
+        .build();
   }
 
   private QueryResult get(Get get, long nowMillis) {
@@ -51,8 +79,9 @@ final class QueryExecutor {
     }
     int slot = Slots.of(key.toByteArray());
     QueryResult.Builder result = result(state, Status.STATUS_OK, nowMillis);
-    if (!state.slotTable().owns(slot)) {
-      return result.setStatus(Status.STATUS_WRONG_SHARD).build();
+    state.countRequest();
+    if (!state.serves(slot)) {
+      return result.setStatus(state.refusal(slot)).build();
     }
     byte[] stored = engine.get(KeyCodec.data(slot, key));
     DataRecord record = stored == null ? null : DataRecord.parse(stored);

@@ -14,8 +14,11 @@ import dev.flotilla.kv.state.StateDigest;
  * slot(2) 0x10 clientHigh(8) clientLow(8)        session         lastActive indexedAt floor count
  *                                                                { seqDelta  length  answer }*
  * slot(2) 0x20 key                               data            revision createRevision changes expiresAt value…
+ * 0xFFFC  key of a record                        deferred expiry millis(8)
  * 0xFFFD  key                                    key order      empty
  * 0xFFFF  0x01                                   slot table      epoch settings(5) runs { from length state epoch }*
+ * 0xFFFF  0x02                                   moves           outgoing, then incoming:
+ *                                                                id phase count { slot }* pages digest(8) frozenIndex cursor
  * </pre>
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code
@@ -25,10 +28,9 @@ import dev.flotilla.kv.state.StateDigest;
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
  * slot can be moved or dropped as one range. Types 0x30 to 0x4F are reserved for locks and
- * transaction records, 0x50 to 0x5F for data staged by a move. The slot table is not part of a
- * slot, and both indexes, of expiry and of keys in their order, are derived from the slots'
- * records: the receiving group rebuilds them. So a move transfers exactly the records that {@link
- * StateDigest} counts per slot.
+ * transaction records. The slot table is not part of a slot, and both indexes, of expiry and of
+ * keys in their order, are derived from the slots' records: the receiving group rebuilds them. So a
+ * move transfers exactly the records that {@link StateDigest} counts per slot.
  *
  * <p><b>Revisions.</b> slotRev counts the effective writes of a slot; a key's revision is slotRev
  * at its last write. A new time to live counts as a write of the slot but leaves the key's revision

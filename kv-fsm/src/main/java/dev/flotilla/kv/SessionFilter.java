@@ -50,6 +50,12 @@ final class SessionFilter {
     complete.set(0, Slots.COUNT, isEmpty);
   }
 
+  /** Call when a slot gets sessions that did not pass through {@link #add}. */
+  void reset(int slot) {
+    scanned.clear(slot);
+    complete.clear(slot);
+  }
+
   /** Adds a session key. Returns true if the session is certainly new. */
   boolean add(byte[] key) {
     int slot = KeyCodec.slotOf(key);

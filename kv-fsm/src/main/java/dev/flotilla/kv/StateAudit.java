@@ -1,9 +1,14 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.Session;
 import dev.flotilla.kv.state.StateDigest;
+import dev.flotilla.slot.Slots;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * Recomputes the incrementally updated hash and counts from all records. For tests and the
@@ -21,12 +26,18 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
 
   static StateAudit of(KvEngine engine, KvState state) {
     Sums sums = new Sums();
+    for (ExpiryIndex.Due due : state.deferred().read(0, Slots.COUNT, Integer.MAX_VALUE)) {
+      sums.deferred.add(ByteBuffer.wrap(RecordKeys.expiry(due.atMillis(), due.recordKey())));
+    }
     engine.scan(EMPTY, sums::visit);
     return new StateAudit(
         state.stateHash(sums.digest), sums.keys, sums.keyBytes, sums.indexed, sums.expected);
   }
 
   private static final class Sums {
+    /** Entries of the expiry index that wait for the end of a move. They count on neither side. */
+    private final Set<ByteBuffer> deferred = new HashSet<>();
+
     private long digest;
     private long keys;
     private long keyBytes;
@@ -37,6 +48,9 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
       int slot = KeyCodec.slotOf(key);
       if (slot == RecordKeys.GROUP) {
         return false;
+      }
+      if (slot == KeyCodec.DEFERRED || deferred.contains(ByteBuffer.wrap(key))) {
+        return true;
       }
       if (slot == RecordKeys.EXPIRY || slot == KeyCodec.ORDERED) {
         indexed += StateDigest.change(key, null, value);
@@ -62,7 +76,9 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
     }
 
     private void expect(byte[] indexKey) {
-      expected += StateDigest.change(indexKey, null, EMPTY);
+      if (!deferred.contains(ByteBuffer.wrap(indexKey))) {
+        expected += StateDigest.change(indexKey, null, EMPTY);
+      }
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
@@ -114,6 +115,13 @@ final class Commands {
           dev.flotilla.proto.kv.v1.SlotRange.newBuilder().setFrom(range.from()).setTo(range.to()));
     }
     return Command.newBuilder().setAssignSlots(assign).build();
+  }
+
+  /** Whether a node must have proposed these commands. */
+  static boolean assignsSlots(java.util.List<byte[]> commands) {
+    return commands.stream()
+        .map(bytes -> Messages.parse(Command.parser(), bytes))
+        .anyMatch(command -> command != null && command.hasAssignSlots());
   }
 
   static Query get(String key) {

@@ -17,6 +17,7 @@ class KvArchitectureTest {
     "java.lang..",
     "java.util",
     "java.util.function..",
+    "java.util.stream",
     "java.io..",
     "java.nio.charset..",
     "org.jspecify..",

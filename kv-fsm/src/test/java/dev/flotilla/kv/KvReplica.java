@@ -9,7 +9,6 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.slot.SlotRange;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.assertj.core.api.Assertions;
@@ -56,10 +55,16 @@ final class KvReplica implements AutoCloseable {
   }
 
   List<CommandResult> applyBytes(byte[]... commands) {
-    List<CommandResult> results = new ArrayList<>();
-    for (byte[] result : machine.apply(List.of(nextEntry(List.of(commands)))).getFirst()) {
-      results.add(parseResult(result));
-    }
+    return applyRaw(!Commands.assignsSlots(List.of(commands)), commands).stream()
+        .map(KvReplica::parseResult)
+        .toList();
+  }
+
+  List<byte[]> applyRaw(boolean fromClients, byte[]... commands) {
+    CommittedEntry entry =
+        new CommittedEntry(
+            machine.applied().index() + 1, term, nowMillis, fromClients, List.of(commands));
+    List<byte[]> results = machine.apply(List.of(entry)).getFirst();
     Assertions.assertThat(machine.audit()).isEqualTo(expectedAudit());
     return results;
   }
@@ -112,10 +117,6 @@ final class KvReplica implements AutoCloseable {
     } catch (java.io.IOException e) {
       throw new AssertionError(e);
     }
-  }
-
-  private CommittedEntry nextEntry(List<byte[]> commands) {
-    return new CommittedEntry(machine.applied().index() + 1, term, nowMillis, commands);
   }
 
   /** What is kept up step by step must be what a look at everything finds. */

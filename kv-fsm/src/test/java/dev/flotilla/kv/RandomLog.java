@@ -42,7 +42,11 @@ final class RandomLog {
       for (int i = random.nextInt(6); i > 0; i--) {
         commands.add(command());
       }
-      entries.add(new CommittedEntry(entries.size() + 1, term, wallMillis, commands));
+      boolean own = Commands.assignsSlots(commands);
+      if (own) {
+        commands.removeIf(command -> !Commands.assignsSlots(List.of(command)));
+      }
+      entries.add(new CommittedEntry(entries.size() + 1, term, wallMillis, !own, commands));
     }
     return entries;
   }

@@ -71,7 +71,10 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /** Handles a record whose entry in the expiry index is due. */
   protected abstract void sweep(ExpiryIndex.Due due);
 
-  /** Executes a command. Never throws for any client input (H30). */
+  /**
+   * Executes a command. Never throws for any client input (H30). Throws for an own command that
+   * this version does not know, because a replica that skipped it would diverge.
+   */
   protected abstract byte[] execute(byte[] command, boolean fromClient);
 
   protected abstract byte[] answer(byte[] query, long groupMillis);

@@ -116,8 +116,12 @@ public abstract class ReplicatedState {
     } else {
       staged.delete(key);
     }
+    replaced(key, after, change);
     return change;
   }
+
+  /** Called for every {@link #replace}. */
+  protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {}
 
   /** Adds to the number of keys and to the size of keys and values. */
   public final void count(int moreKeys, long moreBytes) {

@@ -45,6 +45,13 @@ public final class Session {
     return session;
   }
 
+  /** Reads {@link #indexedAtMillis()} from a record without decoding its answers. */
+  public static long indexedAtMillis(byte[] record) {
+    RecordReader reader = new RecordReader(record, VERSION);
+    reader.readNumber();
+    return reader.readNumber();
+  }
+
   public byte[] encode() {
     RecordWriter writer =
         new RecordWriter(24 + 8 * answers.size())

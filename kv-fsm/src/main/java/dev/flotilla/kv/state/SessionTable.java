@@ -48,7 +48,7 @@ public final class SessionTable {
     this.state = state;
     this.expiry = expiry;
     this.limits = limits;
-    state.beforeCommit(this::stageAll);
+    state.beforeCommit(this::flush);
   }
 
   /**
@@ -159,7 +159,8 @@ public final class SessionTable {
     }
   }
 
-  private void stageAll() {
+  /** Stages the changed sessions, as the end of an apply does. */
+  public void flush() {
     while (!open.isEmpty()) {
       Map.Entry<ByteBuffer, CachedSession> first = open.pollFirstEntry();
       stage(first.getKey().array(), first.getValue());

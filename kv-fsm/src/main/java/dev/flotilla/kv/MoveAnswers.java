@@ -1,0 +1,49 @@
+package dev.flotilla.kv;
+
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.slot.Slots;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What the commands and the queries of a move have in common. */
+final class MoveAnswers {
+  private MoveAnswers() {}
+
+  static MoveResult.Builder of(MoveStatus status) {
+    return MoveResult.newBuilder().setStatus(status);
+  }
+
+  static MoveResult.Builder ok() {
+    return of(MoveStatus.MOVE_STATUS_OK);
+  }
+
+  static MoveResult.Builder past() {
+    return of(MoveStatus.MOVE_STATUS_PAST).setMessage("the group is past this step of the move");
+  }
+
+  static MoveResult.Builder refused(String reason) {
+    return of(MoveStatus.MOVE_STATUS_REFUSED).setMessage(reason);
+  }
+
+  static MoveResult.Builder busyWith(Transfer transfer) {
+    return refused("move " + transfer.id() + " has not ended");
+  }
+
+  static MoveResult.Builder badSlots() {
+    return refused("a slot is out of range");
+  }
+
+  /** Null if a slot is out of range. */
+  static @Nullable BitSet slots(List<Integer> list) {
+    BitSet slots = new BitSet();
+    for (int slot : list) {
+      if (slot < 0 || slot >= Slots.COUNT) {
+        return null;
+      }
+      slots.set(slot);
+    }
+    return slots;
+  }
+}

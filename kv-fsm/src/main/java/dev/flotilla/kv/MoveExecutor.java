@@ -1,0 +1,293 @@
+package dev.flotilla.kv;
+
+import static dev.flotilla.kv.MoveAnswers.badSlots;
+import static dev.flotilla.kv.MoveAnswers.busyWith;
+import static dev.flotilla.kv.MoveAnswers.ok;
+import static dev.flotilla.kv.MoveAnswers.past;
+import static dev.flotilla.kv.MoveAnswers.refused;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.Transfer.Phase;
+import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.proto.kv.v1.Activate;
+import dev.flotilla.proto.kv.v1.Freeze;
+import dev.flotilla.proto.kv.v1.ImportPage;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.proto.kv.v1.Page;
+import dev.flotilla.proto.kv.v1.Release;
+import dev.flotilla.proto.mvcc.v1.MovedIn;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Executes the steps of a move, on either side. Steps may come twice, late or out of order. */
+final class MoveExecutor {
+  private static final int TRIM_RECORDS = 1_000;
+  private static final int TRIM_BYTES = 4 << 20;
+
+  private final KvState state;
+  private final SessionTable sessions;
+  private final ExpiryIndex expiry;
+
+  MoveExecutor(KvState state, SessionTable sessions, ExpiryIndex expiry) {
+    this.state = state;
+    this.sessions = sessions;
+    this.expiry = expiry;
+  }
+
+  /** Null if the bytes are no step that this version knows. */
+  static @Nullable MoveCommand parse(byte[] bytes) {
+    MoveCommand command = Messages.parse(MoveCommand.parser(), bytes);
+    return command == null || command.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET
+        ? null
+        : command;
+  }
+
+  /** Only pages need space. A group with a full disk must be able to give slots away. */
+  static boolean freesSpace(byte[] bytes) {
+    MoveCommand command = parse(bytes);
+    return command != null && !command.hasImportPage();
+  }
+
+  MoveResult execute(MoveCommand command) {
+    return step(command).setClockMillis(state.clockMillis()).build();
+  }
+
+  private MoveResult.Builder step(MoveCommand command) {
+    long id = command.getMoveId();
+    if (id <= 0) {
+      return refused("the move's id is out of range");
+    }
+    if (state.slotTable().epoch() == 0) {
+      return refused("it has no settings yet");
+    }
+    return switch (command.getStepCase()) {
+      case IMPORT_PAGE -> importPage(id, command.getImportPage());
+      case FREEZE -> freeze(id, command.getFreeze());
+      case ACTIVATE -> activate(id, command.getActivate());
+      case RELEASE -> release(id, command.getRelease());
+      case ABORT -> command.getAbort().getIncoming() ? abortIncoming(id) : abortOutgoing(id);
+      case TRIM -> trim(id, Math.clamp(command.getTrim().getMaxRecords(), 1, TRIM_RECORDS));
+      case STEP_NOT_SET -> throw new IllegalArgumentException("no step");
+    };
+  }
+
+  // ---- the source ----
+
+  private MoveResult.Builder freeze(long id, Freeze freeze) {
+    Transfer outgoing = state.transfers().outgoing();
+    if (id <= outgoing.id()) {
+      return outgoing.is(id, Phase.FROZEN) ? ok() : past();
+    }
+    if (outgoing.phase() != Phase.DONE) {
+      return busyWith(outgoing);
+    }
+    BitSet slots = MoveAnswers.slots(freeze.getSlotsList());
+    if (slots == null) {
+      return badSlots();
+    }
+    if (!state.slotTable().ownsAll(slots)) {
+      return refused("it does not own the slots");
+    }
+    // Otherwise sessions are written at the end of the batch, which may include the Trim.
+    sessions.flush();
+    setOutgoing(Transfer.of(id, Phase.FROZEN, slots, state.history().index()));
+    return ok();
+  }
+
+  private MoveResult.Builder release(long id, Release release) {
+    Transfer outgoing = state.transfers().outgoing();
+    if (!outgoing.is(id, Phase.FROZEN)) {
+      return id <= outgoing.id() ? past() : refused("it has not frozen the slots");
+    }
+    state.assign(state.slotTable().without(outgoing.slots(), release.getEpoch()));
+    setOutgoing(Transfer.of(id, Phase.RELEASED, outgoing.slots(), outgoing.frozenIndex()));
+    state.setExporter(null);
+    return ok();
+  }
+
+  private MoveResult.Builder abortOutgoing(long id) {
+    Transfer outgoing = state.transfers().outgoing();
+    if (!outgoing.is(id, Phase.FROZEN)) {
+      if (id <= outgoing.id()) {
+        return past();
+      }
+      if (outgoing.phase() != Phase.DONE) {
+        return busyWith(outgoing);
+      }
+    }
+    setOutgoing(Transfer.done(id));
+    state.setExporter(null);
+    return ok();
+  }
+
+  // ---- the target ----
+
+  private MoveResult.Builder importPage(long id, ImportPage command) {
+    Transfer incoming = state.transfers().incoming();
+    Page page = command.getPage();
+    if (id > incoming.id()) {
+      BitSet slots = MoveAnswers.slots(command.getSlotsList());
+      if (slots == null) {
+        return badSlots();
+      }
+      if (incoming.phase() != Phase.DONE) {
+        return busyWith(incoming);
+      }
+      if (slots.stream().anyMatch(this::isInUse)) {
+        return refused("it still holds some of the slots");
+      }
+      return importPage(Transfer.of(id, Phase.COPYING, slots, 0), page);
+    }
+    if (incoming.is(id, Phase.READY) && page.getNumber() <= incoming.pages()) {
+      return page.hasSeal() ? compare(incoming.digest(), page) : ok();
+    }
+    return incoming.is(id, Phase.COPYING) ? importPage(incoming, page) : past();
+  }
+
+  private boolean isInUse(int slot) {
+    return state.slotTable().owns(slot)
+        || state.transfers().holds(slot)
+        || state.get(KeyCodec.slot(slot)) != null;
+  }
+
+  private MoveResult.Builder importPage(Transfer incoming, Page page) {
+    if (page.getNumber() <= incoming.pages()) {
+      return page.hasSeal() ? refused("the last page did not seal the move") : ok();
+    }
+    if (page.getNumber() > incoming.pages() + 1) {
+      return MoveAnswers.of(MoveStatus.MOVE_STATUS_OUT_OF_ORDER)
+          .setMessage("it lacks page " + (incoming.pages() + 1));
+    }
+    if (page.hasSeal() && state.clockMillis() < page.getSeal().getClockMillis()) {
+      // A key that a read at the source found expired would return.
+      return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY).setMessage("its clock is behind");
+    }
+    List<SlotRecord> records = SlotRecord.decode(page.getRecords());
+    if (!records.stream().allMatch(record -> incoming.slots().get(KeyCodec.slotOf(record.key())))) {
+      return refused("a page has a record of another slot");
+    }
+    long digest = incoming.digest();
+    byte[] highest = incoming.cursor().toByteArray();
+    for (SlotRecord record : records) {
+      // The scan comes in key order, so most records need no lookup.
+      boolean isNew = Arrays.compareUnsigned(record.key(), highest) > 0;
+      digest += replace(record.key(), isNew ? null : state.get(record.key()), record.value());
+      highest = isNew ? record.key() : highest;
+    }
+    MoveResult.Builder result = page.hasSeal() ? compare(digest, page) : ok();
+    boolean sealed = page.hasSeal() && result.getStatus() == MoveStatus.MOVE_STATUS_OK;
+    setIncoming(
+        new Transfer(
+            incoming.id(),
+            sealed ? Phase.READY : Phase.COPYING,
+            incoming.slots(),
+            page.getNumber(),
+            digest,
+            page.getSeal().getFrozenIndex(),
+            ByteString.copyFrom(highest)));
+    return result;
+  }
+
+  private static MoveResult.Builder compare(long digest, Page last) {
+    return digest == last.getSeal().getDigest()
+        ? ok()
+        : refused("its copy differs from the source's records");
+  }
+
+  private MoveResult.Builder activate(long id, Activate activate) {
+    Transfer incoming = state.transfers().incoming();
+    if (!incoming.is(id, Phase.READY)) {
+      return id < incoming.id() || incoming.is(id, Phase.DONE)
+          ? past()
+          : refused("it has no sealed copy of the slots");
+    }
+    state.assign(state.slotTable().with(incoming.slots(), activate.getEpoch()));
+    setIncoming(Transfer.done(id));
+    state
+        .history()
+        .mark(
+            MovedIn.newBuilder()
+                .setSource(activate.getSource())
+                .setFrozenIndex(incoming.frozenIndex())
+                .setEpoch(activate.getEpoch())
+                .build());
+    return ok();
+  }
+
+  private MoveResult.Builder abortIncoming(long id) {
+    Transfer incoming = state.transfers().incoming();
+    if (incoming.is(id, Phase.COPYING) || incoming.is(id, Phase.READY)) {
+      setIncoming(Transfer.trimming(id, incoming.slots(), ByteString.EMPTY));
+      return ok();
+    }
+    if (id <= incoming.id()) {
+      return past();
+    }
+    if (incoming.phase() != Phase.DONE) {
+      return busyWith(incoming);
+    }
+    setIncoming(Transfer.done(id));
+    return ok();
+  }
+
+  // ---- either side ----
+
+  private MoveResult.Builder trim(long id, int maxRecords) {
+    Transfer outgoing = state.transfers().outgoing();
+    Transfer incoming = state.transfers().incoming();
+    boolean isSource = outgoing.id() == id;
+    Transfer transfer = isSource ? outgoing : incoming;
+    if (transfer.id() != id || transfer.phase() == Phase.DONE) {
+      return ok().setTrimmed(true);
+    }
+    if (transfer.phase() != Phase.RELEASED && transfer.phase() != Phase.TRIMMING) {
+      return refused("the move is not decided");
+    }
+    SlotScan scan = SlotScan.of(state, transfer.slots(), transfer.cursor(), maxRecords, TRIM_BYTES);
+    scan.records().forEach(record -> replace(record.key(), record.value(), null));
+    boolean trimmed = scan.next().isEmpty();
+    Transfer rest =
+        trimmed ? Transfer.done(id) : Transfer.trimming(id, transfer.slots(), scan.next());
+    if (isSource) {
+      setOutgoing(rest);
+    } else {
+      setIncoming(rest);
+    }
+    return ok().setTrimmed(trimmed);
+  }
+
+  /**
+   * Replaces any record of a slot and its index entries, without an event.
+   *
+   * @return the change of the digest
+   */
+  private long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
+    long wasDueMillis = new SlotRecord(key, before).indexedAtMillis();
+    if (wasDueMillis != 0) {
+      expiry.remove(wasDueMillis, key);
+    }
+    long dueMillis = new SlotRecord(key, after).indexedAtMillis();
+    if (dueMillis != 0) {
+      expiry.add(dueMillis, key);
+    }
+    if (KeyCodec.typeOf(key) == KeyCodec.TYPE_DATA) {
+      return state.replaceDataRecord(key, before == null ? null : DataRecord.parse(before), after);
+    }
+    state.forgetCached(KeyCodec.slotOf(key));
+    return state.replace(key, before, after);
+  }
+
+  private void setOutgoing(Transfer transfer) {
+    state.setTransfers(state.transfers().withOutgoing(transfer));
+  }
+
+  private void setIncoming(Transfer transfer) {
+    state.setTransfers(state.transfers().withIncoming(transfer));
+  }
+}

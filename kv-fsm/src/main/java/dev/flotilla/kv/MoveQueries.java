@@ -1,0 +1,113 @@
+package dev.flotilla.kv;
+
+import static dev.flotilla.kv.MoveAnswers.badSlots;
+import static dev.flotilla.kv.MoveAnswers.ok;
+import static dev.flotilla.kv.MoveAnswers.past;
+import static dev.flotilla.kv.MoveAnswers.refused;
+
+import dev.flotilla.kv.Transfer.Phase;
+import dev.flotilla.proto.kv.v1.Export;
+import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.proto.kv.v1.Page;
+import dev.flotilla.proto.kv.v1.Seal;
+import dev.flotilla.proto.kv.v1.SlotSize;
+import dev.flotilla.proto.kv.v1.Survey;
+import java.util.BitSet;
+
+/** Answers the queries of a move. They reveal sessions, so no client may ask them. */
+final class MoveQueries {
+  private static final int MAX_PAGE_BYTES = 1 << 20;
+  private static final int SURVEY_RECORDS = 4_096;
+  private static final int SURVEY_BYTES = 4 << 20;
+
+  private final KvState state;
+
+  MoveQueries(KvState state) {
+    this.state = state;
+  }
+
+  MoveResult execute(MoveQuery query, long groupMillis) {
+    long nowMillis = Math.max(state.clockMillis(), groupMillis);
+    MoveResult.Builder result =
+        switch (query.getOpCase()) {
+          case EXPORT -> export(query.getMoveId(), query.getExport(), nowMillis);
+          case SURVEY -> survey(query.getMoveId(), query.getSurvey());
+          case OP_NOT_SET -> refused("no query this version knows");
+        };
+    return result.setClockMillis(nowMillis).setRequests(state.requests()).build();
+  }
+
+  private MoveResult.Builder export(long id, Export export, long nowMillis) {
+    Transfer outgoing = state.transfers().outgoing();
+    Exporter exporter = state.exporter();
+    if ((id <= outgoing.id() && !outgoing.is(id, Phase.FROZEN))
+        || (exporter != null && id < exporter.moveId())) {
+      return past();
+    }
+    if (exporter == null || exporter.moveId() != id) {
+      BitSet slots = MoveAnswers.slots(export.getSlotsList());
+      if (slots == null) {
+        return badSlots();
+      }
+      if (export.getPage() != 1) {
+        return refused("its leader has changed or restarted");
+      }
+      if (!state.slotTable().ownsAll(slots)) {
+        return refused("it does not own the slots");
+      }
+      exporter = new Exporter(id, slots);
+      state.setExporter(exporter);
+    }
+    if (exporter.isOverrun()) {
+      return MoveAnswers.of(MoveStatus.MOVE_STATUS_OVERRUN)
+          .setMessage("its keys change faster than they are copied");
+    }
+    if (export.getPage() == exporter.page().getNumber() + 1) {
+      exporter.advance(state, Math.clamp(export.getMaxBytes(), 1, MAX_PAGE_BYTES));
+    } else if (export.getPage() != exporter.page().getNumber()) {
+      return refused("its export is at page " + exporter.page().getNumber());
+    }
+    Page.Builder page = exporter.page().toBuilder();
+    if (outgoing.is(id, Phase.FROZEN) && exporter.isCaughtUp()) {
+      page.setSeal(
+          Seal.newBuilder()
+              .setFrozenIndex(outgoing.frozenIndex())
+              .setDigest(exporter.digest())
+              .setClockMillis(nowMillis));
+    }
+    return ok().setPage(page)
+        .setScanned(exporter.isScanned())
+        .setBacklogBytes(exporter.backlogBytes());
+  }
+
+  private MoveResult.Builder survey(long id, Survey survey) {
+    Transfer outgoing = state.transfers().outgoing();
+    if (id != 0 && !outgoing.is(id, Phase.RELEASED)) {
+      return id > outgoing.id() || outgoing.is(id, Phase.FROZEN)
+          ? refused("it has not released the slots")
+          : past();
+    }
+    BitSet slots = MoveAnswers.slots(survey.getSlotsList());
+    if (slots == null) {
+      return badSlots();
+    }
+    SlotScan scan = SlotScan.of(state, slots, survey.getFrom(), SURVEY_RECORDS, SURVEY_BYTES);
+    MoveResult.Builder result = ok().setNext(scan.next());
+    SlotSize.Builder size = null;
+    long digest = 0;
+    for (SlotRecord record : scan.records()) {
+      int slot = KeyCodec.slotOf(record.key());
+      if (size == null || size.getSlot() != slot) {
+        size = result.addSizesBuilder().setSlot(slot);
+      }
+      size.setBytes(size.getBytes() + record.bytes());
+      if (KeyCodec.typeOf(record.key()) == KeyCodec.TYPE_DATA) {
+        size.setKeys(size.getKeys() + 1);
+      }
+      digest += record.digest();
+    }
+    return result.setDigest(digest);
+  }
+}

@@ -1,0 +1,71 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One step of reading all records of some slots in key order. Steps are short, because one thread
+ * applies the entries of all groups of a node.
+ */
+final class SlotScan {
+  /** Starting to read a slot costs about as much as reading this many records. */
+  private static final int RECORDS_PER_SEEK = 4;
+
+  private final List<SlotRecord> records = new ArrayList<>();
+  private long recordsLeft;
+  private long bytesLeft;
+  private byte @Nullable [] next;
+
+  private SlotScan(int maxRecords, int maxBytes) {
+    recordsLeft = maxRecords;
+    bytesLeft = maxBytes;
+  }
+
+  /**
+   * Reads up to the limits, but always advances.
+   *
+   * @param from {@link #next} of the previous step; empty for the first
+   */
+  static SlotScan of(KvState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
+    SlotScan scan = new SlotScan(maxRecords, maxBytes);
+    byte[] resumeAt = from.size() < KeyCodec.HEAD_BYTES ? KeyCodec.slot(0) : from.toByteArray();
+    int first = KeyCodec.slotOf(resumeAt);
+    for (int slot = slots.nextSetBit(first);
+        slot >= 0 && scan.next == null;
+        slot = slots.nextSetBit(slot + 1)) {
+      byte[] start = slot == first ? resumeAt : KeyCodec.slot(slot);
+      if (scan.recordsLeft <= 0) {
+        scan.next = start;
+      } else {
+        state.scanArea(start, scan::add);
+        scan.recordsLeft -= RECORDS_PER_SEEK;
+      }
+    }
+    return scan;
+  }
+
+  private boolean add(byte[] key, byte[] value) {
+    SlotRecord record = new SlotRecord(key, value);
+    if (!records.isEmpty() && (recordsLeft <= 0 || record.bytes() > bytesLeft)) {
+      next = key;
+      return false;
+    }
+    records.add(record);
+    recordsLeft--;
+    bytesLeft -= record.bytes();
+    return true;
+  }
+
+  List<SlotRecord> records() {
+    return records;
+  }
+
+  /** The key at which the next step begins; empty when all slots have been read. */
+  ByteString next() {
+    return next == null ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(next);
+  }
+}
