@@ -17,6 +17,14 @@ public interface NodeHandler {
   void submit(ClientChannel channel, RequestBatch batch);
 
   /**
+   * Like {@link #submit}, but proposes each command as the node's own, which a state machine can
+   * tell from a client's. For the control plane only.
+   */
+  default void submitOwn(ClientChannel channel, RequestBatch batch) {
+    throw new UnsupportedOperationException("this node takes no commands of a control plane");
+  }
+
+  /**
    * @param stateHash whether to compute the replicas' state hashes
    */
   CompletableFuture<NodeStatus> status(boolean stateHash);
@@ -37,8 +45,7 @@ public interface NodeHandler {
   default void audit(String caller, String command, String result) {}
 
   /**
-   * Marks this node's groups as new, so that the next start bootstraps them; see {@link
-   * RaftNode#bootstrapRequested}.
+   * Founds the groups of which this node is a founder and has heard nothing yet.
    *
    * @return false if no replica is waiting to be bootstrapped
    */

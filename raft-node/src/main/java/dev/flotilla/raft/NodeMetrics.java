@@ -2,7 +2,7 @@ package dev.flotilla.raft;
 
 import java.util.Collections;
 import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -31,18 +31,21 @@ public final class NodeMetrics {
   public final DurationStat fsync = new DurationStat();
 
   private final long startedNanos;
-  private final SortedMap<Integer, GroupMetrics> groups = new TreeMap<>();
+  private final SortedMap<Integer, GroupMetrics> groups = new ConcurrentSkipListMap<>();
 
   public NodeMetrics(long startedNanos) {
     this.startedNanos = startedNanos;
   }
 
-  /** Not thread-safe: called only before the node starts. */
   public void add(int group, GroupMetrics metrics) {
     groups.put(group, metrics);
   }
 
-  /** By group id. */
+  public void remove(int group) {
+    groups.remove(group);
+  }
+
+  /** Those of the open replicas, by group id. */
   public SortedMap<Integer, GroupMetrics> groups() {
     return Collections.unmodifiableSortedMap(groups);
   }

@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -162,15 +163,50 @@ public final class RaftNode implements AutoCloseable {
     return runtime.leaderOf(group);
   }
 
+  /**
+   * Opens a replica while the node runs: the one on its disk, or else a new one. Pass it to {@link
+   * #start} from then on. A node that has deleted a replica of the group joins it, even if the
+   * group is declared new.
+   *
+   * @return completes when the replica is durable; with false if it is open already, or is being
+   *     opened or deleted. Continuations run on the node's threads and must not block
+   */
+  public CompletableFuture<Boolean> openReplica(ReplicaSpec spec) {
+    return runtime.openReplica(spec);
+  }
+
+  /**
+   * Closes a replica and deletes its log and state. Call it only when the replica's removal from
+   * the group is committed, or the whole group is given up. A crash leaves the whole replica, or
+   * the next start finishes the deletion.
+   *
+   * @param incarnation of the replica, from its status; 0 for whichever the node has, open or not
+   * @return false if the node has no such replica, or it is being opened or deleted. Continuations
+   *     run on the node's threads and must not block
+   */
+  public CompletableFuture<Boolean> deleteReplica(int group, long incarnation) {
+    return runtime.deleteReplica(group, incarnation);
+  }
+
+  /** The groups with data on this node, whether their replicas are open or not. */
+  public SortedSet<Integer> storedGroups() {
+    return runtime.storedGroups();
+  }
+
+  /**
+   * Sets the gRPC addresses (host:port, by node id) of nodes that came after this one was
+   * configured. {@link NodeOptions#addresses} take precedence.
+   */
+  public void setRegisteredAddresses(Map<Integer, String> addresses) {
+    runtime.setRegisteredAddresses(addresses);
+  }
+
   /** For servers in front of the node. */
   public NodeHandler handler() {
     return runtime;
   }
 
-  /**
-   * Completes when {@link NodeHandler#bootstrap} has marked the groups as new. Close and restart
-   * the node to bootstrap them.
-   */
+  /** Completes when {@link NodeHandler#bootstrap} has founded the groups. No restart is needed. */
   public CompletableFuture<Void> bootstrapRequested() {
     return runtime.bootstrapRequested();
   }

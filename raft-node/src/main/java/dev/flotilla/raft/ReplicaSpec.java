@@ -31,6 +31,11 @@ public record ReplicaSpec(
         group, name, founders, !founders.isEmpty(), maxCommandBytes, stateMachine);
   }
 
+  /** The same group for a node that only joins it, whatever the node did at its founding. */
+  public ReplicaSpec asJoining() {
+    return new ReplicaSpec(group, name, Membership.EMPTY, false, maxCommandBytes, stateMachine);
+  }
+
   /**
    * The first membership of a replica without a log. With an empty one, the replica waits for the
    * leader to send log and membership.

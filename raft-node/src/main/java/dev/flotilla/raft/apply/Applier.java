@@ -8,16 +8,13 @@ import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.core.Entry;
-import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
-import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.request.ClientCall;
-import dev.flotilla.raft.request.CommandFrame;
 import dev.flotilla.raft.request.PendingProposals.Proposal;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.io.UncheckedIOException;
@@ -29,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +49,8 @@ public final class Applier {
 
   /** Limits how long replies and progress reports wait for the end of a pass. */
   private static final int MAX_TASKS_PER_PASS = 1_024;
+
+  private static final String STOPPED = "the node has stopped";
 
   private final Clock clock;
   private final ApplyEvent.Listener listener;
@@ -119,6 +119,17 @@ public final class Applier {
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.whole());
       case ApplierWork.Status status -> status(status.status(), status.answer());
+      case ApplierWork.Open open -> {
+        handles.put(open.handle().group, open.handle());
+        touch(open.handle());
+      }
+      case ApplierWork.Close close -> {
+        StateMachineHandle handle = handle(close.group());
+        handles.remove(handle.group);
+        touched.remove(handle);
+        close(handle, "this node has closed its replica");
+        close.then().run();
+      }
       case ApplierWork.Drain drain -> drain();
     }
   }
@@ -215,9 +226,9 @@ public final class Applier {
     }
     try {
       long startedNanos = clock.nanoTime();
-      List<List<byte[]>> results = handle.machine.apply(committed(entries));
+      List<List<byte[]>> results = handle.machine.apply(EntryPages.committed(entries));
       handle.metrics.apply.record(clock.nanoTime() - startedNanos);
-      checkApplied(handle, entries, results);
+      EntryPages.checkApplied(handle, entries, results);
       handle.unpublishedBytes += bytes;
       answer(handle, entries, proposals, results);
     } catch (NoSpaceException e) {
@@ -229,36 +240,6 @@ public final class Applier {
       return;
     }
     answerWaiting(handle);
-  }
-
-  private static List<CommittedEntry> committed(List<Entry> entries) {
-    List<CommittedEntry> committed = new ArrayList<>(entries.size());
-    for (Entry entry : entries) {
-      boolean command = entry.kind() == EntryKind.COMMAND;
-      List<byte[]> commands = command ? CommandFrame.decode(entry.payload()) : List.of();
-      committed.add(
-          new CommittedEntry(
-              entry.index(),
-              entry.term(),
-              entry.stampMillis(),
-              command && CommandFrame.isFromClients(entry.payload()),
-              commands));
-    }
-    return committed;
-  }
-
-  private static void checkApplied(
-      StateMachineHandle handle, List<Entry> entries, List<List<byte[]>> results) {
-    AppliedPosition applied = handle.machine.applied();
-    Entry last = entries.getLast();
-    if (applied.index() != last.index() || applied.term() != last.term()) {
-      throw new IllegalStateException(
-          "state machine is at " + applied + " after entry " + last.index());
-    }
-    if (results.size() != entries.size()) {
-      throw new IllegalStateException(
-          results.size() + " results for " + entries.size() + " entries");
-    }
   }
 
   private void answer(
@@ -544,33 +525,34 @@ public final class Applier {
       taken.addAll(queue);
       queue.clear();
     }
-    handles.values().forEach(handle -> taken.addAll(handle.blocked.takeAll()));
-    for (ApplierWork work : taken) {
-      switch (work) {
-        case ApplierWork.Apply apply ->
-            apply.proposals().forEach(proposal -> proposal.calls().forEach(this::abandon));
-        case ApplierWork.Query query -> query.calls().forEach(this::abandon);
-        case ApplierWork.Status status ->
-            status
-                .answer()
-                .completeExceptionally(new IllegalStateException("the node has stopped"));
-        default -> {} // no request waits for it
-      }
-    }
+    taken.forEach(work -> abandon(work, STOPPED));
     taken.clear();
-    for (StateMachineHandle handle : handles.values()) {
-      handle.waiting.forEach(query -> query.calls().forEach(this::abandon));
-      handle.waiting.clear();
-      try {
-        handle.machine.close();
-      } catch (RuntimeException e) {
-        log.error("{}: closing the state machine failed", handle.name, e);
-      }
-    }
+    handles.values().forEach(handle -> close(handle, STOPPED));
     replies.flush();
   }
 
-  private void abandon(ClientCall call) {
-    replies.undecided(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "the node has stopped");
+  private void close(StateMachineHandle handle, String reason) {
+    handle.blocked.takeAll().forEach(work -> abandon(work, reason));
+    handle.waiting.forEach(query -> abandon(query, reason));
+    handle.waiting.clear();
+    try {
+      handle.machine.close();
+    } catch (RuntimeException e) {
+      log.error("{}: closing the state machine failed", handle.name, e);
+    }
+  }
+
+  private void abandon(ApplierWork work, String reason) {
+    Consumer<ClientCall> abandon =
+        call -> replies.undecided(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, reason);
+    switch (work) {
+      case ApplierWork.Apply apply ->
+          apply.proposals().forEach(proposal -> proposal.calls().forEach(abandon));
+      case ApplierWork.Query query -> query.calls().forEach(abandon);
+      case ApplierWork.Status status ->
+          status.answer().completeExceptionally(new IllegalStateException(reason));
+      case ApplierWork.Open open -> close(open.handle(), reason);
+      default -> {} // no request waits for it
+    }
   }
 }

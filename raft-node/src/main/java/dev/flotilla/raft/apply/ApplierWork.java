@@ -48,6 +48,16 @@ public sealed interface ApplierWork {
   record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer)
       implements ApplierWork {}
 
+  /** Take over the state machine of a replica that was opened. */
+  record Open(StateMachineHandle handle) implements ApplierWork {}
+
+  /**
+   * Answer the group's waiting requests and close its state machine, without a flush.
+   *
+   * @param then runs on the applier's thread, after the group's last event
+   */
+  record Close(int group, Runnable then) implements ApplierWork {}
+
   /** Flush every state machine before the node stops. */
   record Drain() implements ApplierWork {}
 }

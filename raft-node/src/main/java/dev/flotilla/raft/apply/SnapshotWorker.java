@@ -75,7 +75,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     add(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));
   }
 
-  private void add(Runnable job) {
+  /** Runs file work on this worker's thread, after all earlier jobs. Any thread. */
+  public void add(Runnable job) {
     synchronized (jobs) {
       jobs.add(job);
     }

@@ -24,8 +24,13 @@ import java.util.Map;
 final class ClientIngress {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
+  static final String NOT_HOSTED = "this node does not host the group";
+
   /** Caps client timeouts, because a request occupies memory until it times out. */
   static final long MAX_TIMEOUT_MILLIS = 600_000;
+
+  /** The control plane sends whole records, which are larger than the commands that made them. */
+  private static final int OWN_EXTRA_BYTES = 1 << 20;
 
   /** What a hosted group accepts. */
   record Group(int maxCommandBytes, InflightLimit.Share inflight) {}
@@ -37,7 +42,7 @@ final class ClientIngress {
   private final NodeMetrics metrics;
 
   /**
-   * @param groups by id; the node hosts no others
+   * @param groups the open replicas by id, which the loop keeps up to date
    */
   ClientIngress(
       NodeOptions.Limits limits,
@@ -53,10 +58,20 @@ final class ClientIngress {
   }
 
   void submit(ClientChannel channel, RequestBatch batch) {
+    submit(channel, batch, false);
+  }
+
+  /**
+   * @param own whether commands are proposed as the node's own
+   */
+  void submit(ClientChannel channel, RequestBatch batch, boolean own) {
     long nowNanos = clock.nanoTime();
     List<ClientCall> calls = new ArrayList<>(batch.getRequestsCount());
     for (Request request : batch.getRequestsList()) {
       ClientCall call = call(channel, request, nowNanos);
+      if (own) {
+        call.markOwn();
+      }
       Group group = groups.get(request.getGroup());
       if (request.getBodyCase() == Request.BodyCase.BODY_NOT_SET) {
         refuse(
@@ -64,8 +79,8 @@ final class ClientIngress {
             ErrorCode.ERROR_CODE_MALFORMED,
             "the request holds neither a command nor a query");
       } else if (group == null) {
-        refuse(call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, "this node does not host the group");
-      } else if (call.bytes() > group.maxCommandBytes()) {
+        refuse(call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, NOT_HOSTED);
+      } else if (call.bytes() - (own ? OWN_EXTRA_BYTES : 0) > group.maxCommandBytes()) {
         refuse(
             call,
             ErrorCode.ERROR_CODE_TOO_LARGE,

@@ -5,6 +5,8 @@ import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.raft.MemberChangeListener;
+import dev.flotilla.raft.ReplicaSpec;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,21 @@ sealed interface LoopEvent {
 
   record ChangeRequested(ChangeMembersRequest request, MemberChangeListener listener)
       implements LoopEvent {}
+
+  record OpenRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
+
+  /**
+   * @param incarnation of the replica to delete; 0 for whichever the node has
+   */
+  record DeleteRequested(int group, long incarnation, CompletableFuture<Boolean> done)
+      implements LoopEvent {}
+
+  record BootstrapRequested(CompletableFuture<Boolean> done) implements LoopEvent {}
+
+  /** Another thread has done its step of opening or deleting a replica. */
+  record StepDone(Runnable next) implements LoopEvent {}
+
+  record AddressesChanged(Map<Integer, String> registered) implements LoopEvent {}
 
   /** Transfer leaderships, finish pending requests, flush; stop waiting at the deadline. */
   record DrainRequested(long deadlineNanos, CompletableFuture<Void> done) implements LoopEvent {}

@@ -9,7 +9,6 @@ import dev.flotilla.raft.core.Input;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.LeadershipTransfers;
 import dev.flotilla.raft.replica.MembershipChanges;
-import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.Replica;
 import dev.flotilla.raft.replica.ReplicaContext;
 import dev.flotilla.raft.replica.ReplicaView;
@@ -21,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +51,8 @@ public final class NodeLoop {
   private final ReplicaContext context;
   private final EventQueue queue;
   private final WriteAheadLog wal;
-  private final SortedMap<Integer, Replica> replicas = new TreeMap<>();
+  private final SortedMap<Integer, Replica> replicas;
+  private final ReplicaSet hosted;
   private final StatusReport report;
   private final FatalHandler fatal;
   private final LeadershipTransfers transfers = new LeadershipTransfers();
@@ -75,17 +74,16 @@ public final class NodeLoop {
       ReplicaContext context,
       EventQueue queue,
       WriteAheadLog wal,
-      List<RecoveredReplica> recovered,
+      ReplicaSet hosted,
       long incarnation,
       FatalHandler fatal) {
     this.context = context;
     this.queue = queue;
-    this.changes = new MembershipChanges(context);
-    this.peerSet = new PeerSet(context.options, context.env.transport());
+    this.hosted = hosted;
+    this.replicas = hosted.open;
+    this.changes = hosted.changes;
+    this.peerSet = hosted.peers;
     this.wal = wal;
-    for (RecoveredReplica replica : recovered) {
-      replicas.put(replica.spec().group(), new Replica(context, replica));
-    }
     this.report = new StatusReport(context, wal, incarnation);
     this.fatal = fatal;
     this.walLimitNanos = context.nowNanos;
@@ -176,7 +174,12 @@ public final class NodeLoop {
 
   private void handle(ApplyEvent event) {
     switch (event) {
-      case ApplyEvent.OfReplica ofReplica -> replica(ofReplica.group()).handle(ofReplica);
+      case ApplyEvent.OfReplica ofReplica -> {
+        // A closed replica has no use for the results of its last work.
+        if (replicas.containsKey(ofReplica.group())) {
+          replica(ofReplica.group()).handle(ofReplica);
+        }
+      }
       case ApplyEvent.StorageFailed failed -> {
         if (replicas.containsKey(failed.damagedGroup())) {
           replica(failed.damagedGroup()).folder.markStateDamaged();
@@ -200,6 +203,15 @@ public final class NodeLoop {
           transfers.start(requested.request(), requested.answer(), replicas, context.nowNanos);
       case LoopEvent.ChangeRequested requested ->
           changes.start(requested.request(), requested.listener(), replicas);
+      case LoopEvent.OpenRequested requested -> hosted.open(requested.spec(), requested.done());
+      case LoopEvent.DeleteRequested requested ->
+          hosted.delete(requested.group(), requested.incarnation(), requested.done());
+      case LoopEvent.BootstrapRequested requested -> hosted.bootstrap(requested.done());
+      case LoopEvent.StepDone step -> step.next().run();
+      case LoopEvent.AddressesChanged changed -> {
+        context.addresses.setRegistered(changed.registered());
+        peerSet.invalidate();
+      }
       case LoopEvent.DrainRequested requested -> startDrain(requested);
     }
   }
@@ -235,7 +247,12 @@ public final class NodeLoop {
   /** All requests of one pass for a group share an entry and a read round. */
   private void takeCalls() {
     for (ClientCall call : delivery.calls) {
-      Replica replica = replica(call.group());
+      Replica replica = replicas.get(call.group());
+      if (replica == null) {
+        context.replies.notApplied(
+            call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, ClientIngress.NOT_HOSTED);
+        continue;
+      }
       boolean first = !replica.hasGathered();
       replica.take(call);
       if (first && replica.hasGathered()) {
@@ -276,6 +293,7 @@ public final class NodeLoop {
       context.peers.sendImmediate();
     } else {
       context.peers.sendAll();
+      hosted.durable();
     }
   }
 
@@ -419,6 +437,7 @@ public final class NodeLoop {
     leaderRequests.clear();
     transfers.close();
     changes.close();
+    hosted.abandon(message);
     if (drain != null) {
       drain.finish();
     }
@@ -441,7 +460,11 @@ public final class NodeLoop {
       case LoopEvent.TransferRequested requested ->
           requested.answer().completeExceptionally(stopped);
       case LoopEvent.DrainRequested requested -> requested.done().completeExceptionally(stopped);
-      case LoopEvent.PeerDisconnected _ -> {}
+      case LoopEvent.OpenRequested requested -> requested.done().completeExceptionally(stopped);
+      case LoopEvent.DeleteRequested requested -> requested.done().completeExceptionally(stopped);
+      case LoopEvent.BootstrapRequested requested ->
+          requested.done().completeExceptionally(stopped);
+      case LoopEvent.PeerDisconnected _, LoopEvent.StepDone _, LoopEvent.AddressesChanged _ -> {}
     }
   }
 }

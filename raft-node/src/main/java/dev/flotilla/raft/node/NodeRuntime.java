@@ -4,7 +4,6 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
-import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
@@ -18,23 +17,22 @@ import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.RaftNode;
+import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.Applier;
 import dev.flotilla.raft.apply.SnapshotWorker;
-import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.MembershipChanges;
 import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.ReplicaContext;
-import dev.flotilla.raft.replica.ReplicaFolder;
+import dev.flotilla.raft.replica.ReplicaOpening;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -52,7 +50,8 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   private final NodeOptions options;
   private final NodeEnvironment env;
   private final WriteAheadLog wal;
-  private final List<ReplicaFolder> folders;
+  private final long incarnation;
+  private final ReplicaSet replicas;
   private final EventQueue queue;
   private final NodeLoop loop;
   private final Applier applier;
@@ -66,40 +65,35 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
 
   /**
    * @param incarnation of the node's folder
-   * @param folders closed with the node; includes those of groups that only a damaged log names
+   * @param onDisk the groups that have a folder, open or not
+   * @param opener opens a replica while the node runs
    */
   public NodeRuntime(
       NodeOptions options,
       NodeEnvironment env,
       long incarnation,
       WriteAheadLog wal,
-      List<ReplicaFolder> folders,
+      Set<Integer> onDisk,
       List<RecoveredReplica> recovered,
+      Function<ReplicaSpec, ReplicaOpening> opener,
       NodeMetrics metrics,
       NodeEvents events,
       FatalHandler fatal) {
     this.options = options;
     this.env = env;
     this.wal = wal;
-    this.folders = folders;
+    this.incarnation = incarnation;
     this.metrics = metrics;
     this.events = events;
     NodeOptions.Limits limits = options.limits();
     queue = new EventQueue(limits.maxPeerBytes());
     snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), queue);
-    SortedMap<Integer, StateMachineHandle> stateMachines = new TreeMap<>();
-    Map<Integer, ClientIngress.Group> groups = new HashMap<>();
-    for (RecoveredReplica replica : recovered) {
-      int group = replica.spec().group();
-      stateMachines.put(group, replica.stateMachine());
-      groups.put(
-          group, new ClientIngress.Group(replica.spec().maxCommandBytes(), replica.inflight()));
-      snapshots.exchange().register(group, replica.snapshots());
-    }
-    applier = new Applier(env.clock(), queue, metrics, stateMachines);
+    applier = new Applier(env.clock(), queue, metrics, new TreeMap<>());
     ReplicaContext context = new ReplicaContext(options, env, metrics, events, applier, snapshots);
-    loop = new NodeLoop(context, queue, wal, recovered, incarnation, fatal);
-    ingress = new ClientIngress(limits, groups, env.clock(), queue, metrics);
+    replicas = new ReplicaSet(context, queue, wal, onDisk, opener);
+    recovered.forEach(replicas::add);
+    loop = new NodeLoop(context, queue, wal, replicas, incarnation, fatal);
+    ingress = new ClientIngress(limits, replicas.accepting, env.clock(), queue, metrics);
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
 
@@ -149,6 +143,36 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
   }
 
   @Override
+  public void submitOwn(ClientChannel channel, RequestBatch batch) {
+    ingress.submit(channel, batch, true);
+  }
+
+  /** The incarnation of the node's folder, which a wiped disk does not keep. */
+  public long incarnation() {
+    return incarnation;
+  }
+
+  /** The groups with data on this node, whether their replicas are open or not. */
+  public SortedSet<Integer> storedGroups() {
+    return new TreeSet<>(replicas.stored);
+  }
+
+  /** See {@code RaftNode.openReplica}. */
+  public CompletableFuture<Boolean> openReplica(ReplicaSpec spec) {
+    return ask(done -> new LoopEvent.OpenRequested(spec, done));
+  }
+
+  /** See {@code RaftNode.deleteReplica}. */
+  public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
+    return ask(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
+  }
+
+  /** See {@code RaftNode.setRegisteredAddresses}. */
+  public void setRegisteredAddresses(Map<Integer, String> addresses) {
+    queue.add(new LoopEvent.AddressesChanged(Map.copyOf(addresses)));
+  }
+
+  @Override
   public CompletableFuture<NodeStatus> status(boolean stateHash) {
     return ask(answer -> new LoopEvent.StatusRequested(null, stateHash, answer));
   }
@@ -164,25 +188,13 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
 
   @Override
   public CompletableFuture<Boolean> bootstrap() {
-    // Blocks the loop for one small file write, once in a cluster's lifetime.
-    return status(false)
-        .thenApply(status -> {
-          if (status.getReplicasList().stream().noneMatch(NodeRuntime::awaitsBootstrap)) {
-            return false;
-          }
-          try {
-            BootstrapMarker.set(env.disk());
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-          bootstrapRequested.complete(null);
-          return true;
-        });
-  }
-
-  /** Whether the replica is empty and no member of its group has contacted it. */
-  private static boolean awaitsBootstrap(ReplicaStatus replica) {
-    return replica.getMembersCount() == 0 && replica.getLastIndex() == 0 && replica.getTerm() == 0;
+    CompletableFuture<Boolean> founded = ask(LoopEvent.BootstrapRequested::new);
+    return founded.thenApply(changed -> {
+      if (changed) {
+        bootstrapRequested.complete(null);
+      }
+      return changed;
+    });
   }
 
   public CompletableFuture<Void> bootstrapRequested() {
@@ -233,11 +245,9 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     closed = true;
     loop.abandon(ErrorCode.ERROR_CODE_SHUTTING_DOWN, "the node has stopped");
     applier.close();
+    replicas.closeFiles();
     try {
       wal.close();
-      for (ReplicaFolder folder : folders) {
-        folder.close();
-      }
     } catch (IOException e) {
       log.warn("{}: closing the log", options.name(), e);
     }

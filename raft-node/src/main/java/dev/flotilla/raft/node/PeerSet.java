@@ -1,8 +1,8 @@
 package dev.flotilla.raft.node;
 
-import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.env.Transport;
+import dev.flotilla.raft.replica.NodeAddresses;
 import dev.flotilla.raft.replica.Replica;
 import java.util.Collection;
 import java.util.Map;
@@ -17,7 +17,8 @@ import java.util.TreeMap;
 final class PeerSet {
   private static final long LINGER_NANOS = 10_000_000_000L;
 
-  private final NodeOptions options;
+  private final int self;
+  private final NodeAddresses addresses;
   private final Transport transport;
 
   /** Removed members, with the time when their connection may close. */
@@ -26,15 +27,23 @@ final class PeerSet {
   private SortedMap<Integer, String> connected = new TreeMap<>();
   private SortedMap<Integer, String> needed = new TreeMap<>();
   private boolean first = true;
+  private boolean invalid;
 
-  PeerSet(NodeOptions options, Transport transport) {
-    this.options = options;
+  PeerSet(int self, NodeAddresses addresses, Transport transport) {
+    this.self = self;
+    this.addresses = addresses;
     this.transport = transport;
+  }
+
+  /** A replica was closed, or addresses have changed. */
+  void invalidate() {
+    invalid = true;
   }
 
   /** Updates the transport after membership changes. Called in every pass. */
   void refresh(Collection<Replica> replicas, long nowNanos) {
-    boolean stale = first;
+    boolean stale = first || invalid;
+    invalid = false;
     for (Replica replica : replicas) {
       stale |= replica.members.takeChanged();
     }
@@ -71,14 +80,14 @@ final class PeerSet {
       for (Map.Entry<Integer, Member> contact : replica.members.contacts().entrySet()) {
         nodes.merge(
             contact.getKey(),
-            options.addressOf(contact.getKey(), contact.getValue().address()),
+            addresses.of(contact.getKey(), contact.getValue().address()),
             (one, other) -> one.isEmpty() ? other : one);
       }
       if (!replica.isMember()) {
-        options.addresses().forEach(nodes::putIfAbsent);
+        addresses.all().forEach(nodes::putIfAbsent);
       }
     }
-    nodes.remove(options.node());
+    nodes.remove(self);
     return nodes;
   }
 }

@@ -120,7 +120,7 @@ final class StatusReport {
               .setVoter(membership.isVoter(node))
               .setLeaving(membership.isVoter(node) && !membership.voters().contains(node))
               .setIncarnation(member.incarnation())
-              .setAddress(options.addressOf(node, member.address()))
+              .setAddress(context.addresses.of(node, member.address()))
               .setPromote(member.promote())
               .setReplaces(member.replaces());
       for (CoreStatus.PeerStatus peer : core.peers()) {

@@ -13,6 +13,7 @@ import dev.flotilla.raft.core.ReplicaIdentity;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.NodeIdentityFile;
+import dev.flotilla.raft.env.RandomStreams;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.log.BackgroundWork;
@@ -23,11 +24,14 @@ import dev.flotilla.raft.node.BootstrapMarker;
 import dev.flotilla.raft.node.NodeRuntime;
 import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.ReplicaFolder;
+import dev.flotilla.raft.replica.ReplicaOpening;
+import dev.flotilla.raft.replica.Tombstones;
 import dev.flotilla.raft.request.InflightLimit;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +53,9 @@ public final class NodeRecovery {
   private final NodeMetrics metrics;
   private final NodeEvents events;
   private final InflightLimit inflightLimit;
+
+  /** Replicas opened since the start. The loop's thread only. */
+  private long openings;
 
   private NodeRecovery(NodeOptions options, NodeEnvironment env, FatalHandler fatal) {
     this.options = options;
@@ -81,8 +88,10 @@ public final class NodeRecovery {
       throws IOException {
     Disk disk = env.disk();
     boolean bootstrap = BootstrapMarker.isSet(disk);
-    List<ReplicaSpec> specs =
-        bootstrap ? configured.stream().map(ReplicaSpec::asNew).toList() : configured;
+    List<ReplicaSpec> specs = new ArrayList<>();
+    for (ReplicaSpec spec : configured) {
+      specs.add(allowed(bootstrap ? spec.asNew() : spec));
+    }
     NodeIdentityFile identity =
         NodeIdentityFile.openOrCreate(
             disk,
@@ -91,9 +100,8 @@ public final class NodeRecovery {
             env.random().stream("identity"),
             DATA_FOLDERS);
     long incarnation = identity.identity().incarnation();
-    WalRecovery logs =
-        new WalRecovery(
-            options, env, new LogIdentity(options.node(), incarnation, identity.format()), specs);
+    LogIdentity owner = new LogIdentity(options.node(), incarnation, identity.format());
+    WalRecovery logs = new WalRecovery(options, disk, env.random(), owner, specs);
     List<RecoveredReplica> found = new ArrayList<>();
     WriteAheadLog wal = null;
     try {
@@ -103,16 +111,26 @@ public final class NodeRecovery {
         identity.markReady();
       }
       for (ReplicaSpec spec : specs) {
-        found.add(recover(spec, logs, wal.group(spec.group()).orElseThrow()));
+        ReplicaFolder folder = logs.folder(spec.group());
+        found.add(recover(spec, folder, openState(spec, folder), wal));
       }
       wal.sync();
       if (bootstrap) {
         BootstrapMarker.clear(disk);
       }
       wal.reserveSpace();
-      List<ReplicaFolder> folders = List.copyOf(logs.folders().values());
+      WriteAheadLog opened = wal;
       return new NodeRuntime(
-          options, env, incarnation, wal, folders, found, metrics, events, fatal);
+          options,
+          env,
+          incarnation,
+          wal,
+          Tombstones.survivors(disk),
+          found,
+          spec -> new Opening(spec, owner, opened),
+          metrics,
+          events,
+          fatal);
     } catch (IOException | RuntimeException e) {
       for (RecoveredReplica group : found) {
         DiskFiles.closeAfter(e, group.stateMachine().machine);
@@ -123,14 +141,27 @@ public final class NodeRecovery {
     }
   }
 
-  private RecoveredReplica recover(ReplicaSpec spec, WalRecovery logs, GroupLog stored)
-      throws IOException {
-    ReplicaFolder folder = logs.folder(spec.group());
+  /** A node that has deleted its replica has forgotten its votes, and may only join (H50). */
+  private ReplicaSpec allowed(ReplicaSpec spec) throws IOException {
+    return Tombstones.exists(env.disk(), spec.group()) ? spec.asJoining() : spec;
+  }
+
+  private record State(SnapshotStore snapshots, StateMachine machine) {}
+
+  private State openState(ReplicaSpec spec, ReplicaFolder folder) throws IOException {
     folder.prepare();
     SnapshotStore store = new SnapshotStore(env.disk(), folder.snapshots(), spec.group());
-    StateRecovery recovery = new StateRecovery(spec, folder, stored, store, options.node());
-    StateMachine machine = recovery.open();
+    return new State(store, StateRecovery.openMachine(spec, folder));
+  }
+
+  /** Closes the state machine if it fails. */
+  private RecoveredReplica recover(
+      ReplicaSpec spec, ReplicaFolder folder, State state, WriteAheadLog wal) throws IOException {
+    StateMachine machine = state.machine();
+    SnapshotStore store = state.snapshots();
     try {
+      GroupLog stored = wal.group(spec.group()).orElseThrow();
+      new StateRecovery(spec, folder, stored, store, options.node()).reconcile(machine);
       AppliedPosition applied = machine.applied();
       Membership membership = stored.membershipAt(applied.index());
       ReplicaIdentity identity = folder.identity();
@@ -150,13 +181,69 @@ public final class NodeRecovery {
           applied.index());
       InflightLimit.Share inflight = inflightLimit.newShare();
       GroupMetrics groupMetrics = new GroupMetrics(inflight::requests);
-      metrics.add(spec.group(), groupMetrics);
       StateMachineHandle handle =
           new StateMachineHandle(spec.group(), spec.name(), machine, groupMetrics);
       return new RecoveredReplica(spec, folder, stored, store, handle, inflight);
     } catch (IOException | RuntimeException e) {
       DiskFiles.closeAfter(e, machine);
       throw e;
+    }
+  }
+
+  /** The same steps as at the start, for one replica. */
+  private final class Opening implements ReplicaOpening {
+    private final WriteAheadLog wal;
+    private final boolean inWal;
+    private final WalRecovery logs;
+    private ReplicaSpec spec;
+    private @Nullable State state;
+
+    Opening(ReplicaSpec spec, LogIdentity owner, WriteAheadLog wal) {
+      this.spec = spec;
+      this.wal = wal;
+      this.inWal = wal.group(spec.group()).isPresent();
+      // A stream of the same name would repeat the incarnation of a deleted replica.
+      String suffix = "/" + ++openings;
+      RandomStreams random = name -> env.random().stream(name + suffix);
+      this.logs = new WalRecovery(options, env.disk(), random, owner, List.of(spec));
+    }
+
+    @Override
+    public void prepare() throws IOException {
+      try {
+        spec = allowed(spec);
+        ReplicaFolder folder = logs.requireFolder(spec, inWal);
+        // A state built from a diverged log is replaced first, which needs the log.
+        state = folder.isLogDiverged() ? null : openState(spec, folder);
+      } catch (IOException | RuntimeException e) {
+        abandon(e);
+        throw e;
+      }
+    }
+
+    @Override
+    public RecoveredReplica finish() throws IOException {
+      try {
+        logs.reconcile(spec, wal);
+        ReplicaFolder folder = logs.folder(spec.group());
+        State opened = state == null ? openState(spec, folder) : state;
+        state = null; // closed by recover if that fails
+        RecoveredReplica replica = recover(spec, folder, opened, wal);
+        state = opened;
+        return replica;
+      } catch (IOException | RuntimeException e) {
+        abandon(e);
+        throw e;
+      }
+    }
+
+    @Override
+    public void abandon(Exception cause) {
+      if (state != null) {
+        DiskFiles.closeAfter(cause, state.machine());
+        state = null;
+      }
+      logs.closeAfter(cause);
     }
   }
 }

@@ -3,7 +3,6 @@ package dev.flotilla.raft.recovery;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
-import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.StateStorageException;
@@ -45,21 +44,14 @@ final class StateRecovery {
     this.node = node;
   }
 
-  StateMachine open() throws IOException {
-    StateMachine machine = openMachine();
-    try {
-      if (stored.base().index() > machine.applied().index()) {
-        install(machine);
-      }
-      reconcile(machine.applied());
-      return machine;
-    } catch (IOException | RuntimeException e) {
-      DiskFiles.closeAfter(e, machine);
-      throw e;
+  void reconcile(StateMachine machine) throws IOException {
+    if (stored.base().index() > machine.applied().index()) {
+      install(machine);
     }
+    reconcile(machine.applied());
   }
 
-  private StateMachine openMachine() throws IOException {
+  static StateMachine openMachine(ReplicaSpec spec, ReplicaFolder folder) throws IOException {
     folder.prepare();
     try {
       return spec.stateMachine().open(folder.state());

@@ -1,6 +1,5 @@
 package dev.flotilla.raft.recovery;
 
-import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.HardState;
@@ -17,6 +16,7 @@ import dev.flotilla.raft.log.LogRepair;
 import dev.flotilla.raft.log.ReplicaDamagedException;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.ReplicaFolder;
+import dev.flotilla.raft.replica.Tombstones;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -51,11 +51,18 @@ final class WalRecovery {
   /** By group: the configured groups, and any found only in the damaged log. */
   private final SortedMap<Integer, ReplicaFolder> folders = new TreeMap<>();
 
+  /**
+   * @param random draws new incarnations
+   */
   WalRecovery(
-      NodeOptions options, NodeEnvironment env, LogIdentity owner, List<ReplicaSpec> specs) {
+      NodeOptions options,
+      Disk disk,
+      RandomStreams random,
+      LogIdentity owner,
+      List<ReplicaSpec> specs) {
     this.options = options;
-    this.disk = env.disk();
-    this.random = env.random();
+    this.disk = disk;
+    this.random = random;
     this.owner = owner;
     specs.forEach(spec -> this.specs.put(spec.group(), spec));
   }
@@ -65,17 +72,20 @@ final class WalRecovery {
    * @throws LogDamagedException when the log is damaged and no peer can repair it
    */
   WriteAheadLog open(boolean hadLog, BackgroundWork background) throws IOException {
-    for (int group : specs.keySet()) {
+    Set<Integer> kept = keptGroups();
+    for (int group : kept) {
       openFolder(group);
     }
     if (hadLog && !WriteAheadLog.exists(disk, WAL)) {
-      renewIncarnations(specs.keySet(), "its log is gone", _ -> Salvage.NOTHING);
+      renewIncarnations(kept, "its log is gone", _ -> Salvage.NOTHING);
     }
     WriteAheadLog wal = openRepaired(background);
     try {
+      finishDeletions(wal);
       for (ReplicaSpec spec : specs.values()) {
         reconcile(spec, wal);
       }
+      closeUnusedFolders();
       return wal;
     } catch (IOException | RuntimeException e) {
       DiskFiles.closeAfter(e, wal);
@@ -83,8 +93,53 @@ final class WalRecovery {
     }
   }
 
-  SortedMap<Integer, ReplicaFolder> folders() {
-    return folders;
+  /** The configured groups, without those whose folder may be partly deleted. */
+  private Set<Integer> keptGroups() throws IOException {
+    Set<Integer> kept = new TreeSet<>(specs.keySet());
+    kept.removeAll(Tombstones.unfinished(disk));
+    return kept;
+  }
+
+  private void finishDeletions(WriteAheadLog wal) throws IOException {
+    for (int group : Tombstones.unfinished(disk)) {
+      log.info("{}: finishing its deletion", name(group));
+      Tombstones.begin(disk, group);
+      if (wal.group(group).isPresent()) {
+        wal.remove(group);
+        wal.sync();
+      }
+      Tombstones.finish(disk, group);
+    }
+  }
+
+  private void closeUnusedFolders() throws IOException {
+    for (Map.Entry<Integer, ReplicaFolder> folder : folders.entrySet()) {
+      if (!specs.containsKey(folder.getKey())) {
+        folder.getValue().close();
+      }
+    }
+    folders.keySet().retainAll(specs.keySet());
+  }
+
+  /**
+   * Opens or creates a group's folder without using the log.
+   *
+   * @param inWal whether the log holds the group
+   */
+  ReplicaFolder requireFolder(ReplicaSpec spec, boolean inWal) throws IOException {
+    int group = spec.group();
+    Optional<ReplicaFolder> found = openFolder(group);
+    if (found.isPresent()) {
+      return found.get();
+    }
+    if (inWal) {
+      throw new ReplicaDamagedException(
+          name(group) + ": both copies of its term and vote are missing");
+    }
+    // A joining replica may have been a member before and lost its folder.
+    ReplicaFolder folder = create(group, HardState.INITIAL, spec.bootstrap().isEmpty());
+    folders.put(group, folder);
+    return folder;
   }
 
   /** The folder of a configured group, once the log is open. */
@@ -98,6 +153,7 @@ final class WalRecovery {
 
   void closeAfter(Exception cause) {
     folders.values().forEach(folder -> DiskFiles.closeAfter(cause, folder));
+    folders.clear();
   }
 
   private Optional<ReplicaFolder> openFolder(int group) throws IOException {
@@ -134,6 +190,8 @@ final class WalRecovery {
     try (LogRepair repair = LogRepair.read(disk, WAL, owner)) {
       Set<Integer> lost = new TreeSet<>(specs.keySet());
       lost.addAll(repair.damagedGroups());
+      // A deleted replica has nothing to lose, and must not get a folder again.
+      lost.removeAll(Tombstones.unfinished(disk));
       lost.removeAll(repair.intactGroups());
       renewIncarnations(
           lost,
@@ -190,20 +248,11 @@ final class WalRecovery {
   }
 
   /** Reconciles a group's folder with its log, even after a crash during recovery. */
-  private void reconcile(ReplicaSpec spec, WriteAheadLog wal) throws IOException {
+  void reconcile(ReplicaSpec spec, WriteAheadLog wal) throws IOException {
     int group = spec.group();
     discardDivergedLog(group, wal);
     boolean inWal = wal.group(group).isPresent();
-    ReplicaFolder folder = folders.get(group);
-    if (folder == null) {
-      if (inWal) {
-        throw new ReplicaDamagedException(
-            name(group) + ": both copies of its term and vote are missing");
-      }
-      // A joining replica may have been a member before and lost its folder.
-      folder = create(group, HardState.INITIAL, spec.bootstrap().isEmpty());
-      folders.put(group, folder);
-    }
+    ReplicaFolder folder = requireFolder(spec, inWal);
     if (!inWal) {
       boolean hasHardState = !folder.hardState().equals(HardState.INITIAL);
       if (hasHardState && !folder.hasFreshRejoinIdentity()) {

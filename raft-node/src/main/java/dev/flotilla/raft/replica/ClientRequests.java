@@ -177,10 +177,14 @@ final class ClientRequests {
     return Math.max(confirmedMillis, leaderClock.millis() - maxAgeMillis);
   }
 
+  /** A command of the node's own has an entry to itself. */
   private int endOfEntry(List<ClientCall> calls, int from) {
+    if (calls.get(from).isOwn()) {
+      return from + 1;
+    }
     long bytes = 0;
     int to = from;
-    while (to < calls.size()) {
+    while (to < calls.size() && !calls.get(to).isOwn()) {
       bytes += calls.get(to).bytes() + CommandFrame.OVERHEAD_BYTES;
       if (to > from && bytes > context.options.limits().maxEntryBytes()) {
         break;
@@ -195,9 +199,13 @@ final class ClientRequests {
     for (int i = 0; i < calls.size(); i++) {
       bodies.add(calls.get(i).takeBody());
     }
+    byte[] frame =
+        calls.getFirst().isOwn()
+            ? CommandFrame.encodeOwn(bodies.getFirst().toByteArray())
+            : CommandFrame.encode(bodies);
     long id = nextId();
     proposals.ask(id, calls, context.nowNanos);
-    step.accept(new Input.Propose(id, leaderClock.millis(), CommandFrame.encode(bodies)));
+    step.accept(new Input.Propose(id, leaderClock.millis(), frame));
   }
 
   void accepted(long proposalId, long index, long entryTerm) {

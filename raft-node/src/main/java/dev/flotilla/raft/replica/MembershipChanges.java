@@ -75,6 +75,14 @@ public final class MembershipChanges {
     return deadline;
   }
 
+  /** Ends the change of a replica that is closed. */
+  public void close(int group) {
+    MemberChange change = running.remove(group);
+    if (change != null) {
+      change.abandon("this node has closed its replica");
+    }
+  }
+
   public void close() {
     running.values().forEach(change -> change.abandon("the node has stopped"));
     running.clear();

@@ -104,7 +104,7 @@ public final class Replica implements Effects {
             context.env.random().stream("raft/g" + group),
             new RaftCore.Recovered(stored.hardState(), stored, applied, identity),
             context.nowNanos);
-    this.members = new ReplicaMembers(context.options, core);
+    this.members = new ReplicaMembers(context.addresses, core);
     this.metrics = stateMachine.metrics;
     this.leaderClock =
         new LeaderClock(
@@ -542,7 +542,7 @@ public final class Replica implements Effects {
     return failure != null || (requests.isIdle() && applyQueue.isDone());
   }
 
-  /** Answers all open requests because the node stops. */
+  /** Answers all open requests because the replica is closed or the node stops. */
   public void close(ErrorCode error, String message) {
     answerOpen(error, message);
     transfers.ended(new Effect.TransferEnded(0, message));

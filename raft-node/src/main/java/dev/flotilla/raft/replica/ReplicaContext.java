@@ -14,14 +14,15 @@ import java.util.Map;
 /** Shared by the loop and its replicas. The loop's thread only. */
 public final class ReplicaContext {
   public final NodeOptions options;
+  public final NodeAddresses addresses;
   public final NodeEnvironment env;
   public final Clock clock;
   public final NodeMetrics metrics;
   public final PeerOutbox peers;
   public final Applier applier;
-  final SnapshotWorker snapshots;
+  public final SnapshotWorker snapshots;
   public final DiskSpaceMonitor disk;
-  final NodeEvents events;
+  public final NodeEvents events;
   final WallClocks wallClocks;
   public final ReplyOutbox replies = new ReplyOutbox();
 
@@ -39,6 +40,7 @@ public final class ReplicaContext {
       Applier applier,
       SnapshotWorker snapshots) {
     this.options = options;
+    this.addresses = new NodeAddresses(options);
     this.env = env;
     this.clock = env.clock();
     this.metrics = metrics;

@@ -49,7 +49,7 @@ public final class ReplicaFolder implements AutoCloseable {
     this.file = file;
   }
 
-  private static String path(int group) {
+  static String path(int group) {
     return GROUPS + "/g" + group;
   }
 

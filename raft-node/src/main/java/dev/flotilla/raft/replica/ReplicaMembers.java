@@ -1,21 +1,20 @@
 package dev.flotilla.raft.replica;
 
-import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.RaftCore;
 import java.util.SortedMap;
 
 /** The members of one replica's group. The loop's thread only. */
 public final class ReplicaMembers {
-  private final NodeOptions options;
+  private final NodeAddresses addresses;
   private final RaftCore core;
   private boolean membersChanged = true;
 
   /** Index of the newest membership until it is applied; 0 for none. */
   private long newIndex;
 
-  ReplicaMembers(NodeOptions options, RaftCore core) {
-    this.options = options;
+  ReplicaMembers(NodeAddresses addresses, RaftCore core) {
+    this.addresses = addresses;
     this.core = core;
   }
 
@@ -43,7 +42,7 @@ public final class ReplicaMembers {
   /** A node's advertised address; empty when unknown. */
   String addressOf(int node) {
     Member member = core.contacts().get(node);
-    return options.addressOf(node, member == null ? "" : member.address());
+    return addresses.of(node, member == null ? "" : member.address());
   }
 
   /** All nodes that this group needs connections to, this one included. */

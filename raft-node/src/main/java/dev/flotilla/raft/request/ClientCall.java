@@ -29,6 +29,7 @@ public final class ClientCall {
   private @Nullable ByteString body;
   private InflightLimit.@Nullable Share inflight;
   private boolean answered;
+  private boolean own;
 
   public enum Kind {
     COMMAND,
@@ -71,6 +72,15 @@ public final class ClientCall {
 
   public Kind kind() {
     return kind;
+  }
+
+  /** Marks a request of the control plane; see {@link CommandFrame#encodeOwn}. */
+  public void markOwn() {
+    own = true;
+  }
+
+  public boolean isOwn() {
+    return own;
   }
 
   public int bytes() {

@@ -129,6 +129,22 @@ public final class SnapshotExchange {
     stores.put(group, store);
   }
 
+  /** Ends the group's transfers without a report and forgets it. On the thread of the passes. */
+  public void unregister(int group) {
+    takeRequests(clock.nanoTime());
+    Map<Route, OutgoingTransfer> sending =
+        outgoing.subMap(new Route(group, Integer.MIN_VALUE), new Route(group, Integer.MAX_VALUE));
+    sending.values().forEach(OutgoingTransfer::close);
+    sending.clear();
+    IncomingTransfer receiving = incoming.remove(group);
+    if (receiving != null) {
+      receiving.close();
+    }
+    stores.remove(group);
+    leaders.remove(group);
+    knownIntact.remove(group);
+  }
+
   public SnapshotStore store(int group) {
     SnapshotStore store = stores.get(group);
     if (store == null) {

@@ -1,25 +1,25 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.proto.admin.v1.RaiseFormatReply;
-import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import dev.flotilla.raft.env.NodeLevel;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.BootstrapReply;
 import dev.flotilla.proto.admin.v1.BootstrapRequest;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.RaiseFormatReply;
+import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.raft.env.NodeLevel;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -111,7 +111,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
               node.audit(
                   caller,
                   "bootstrap its groups",
-                  restarts ? "restarting to bootstrap" : "already bootstrapped");
+                  restarts ? "bootstrapped" : "already bootstrapped");
               return BootstrapReply.newBuilder().setRestarts(restarts).build();
             }),
         reply);

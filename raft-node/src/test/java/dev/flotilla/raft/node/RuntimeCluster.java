@@ -156,23 +156,25 @@ final class RuntimeCluster implements AutoCloseable {
 
   // ---------------------------------------------------------------- lives
 
+  ReplicaSpec spec(int id, int group, Membership founders, boolean isNew) {
+    Node node = nodes.get(id);
+    return new ReplicaSpec(
+        group,
+        "g" + group,
+        founders,
+        isNew,
+        MAX_COMMAND_BYTES,
+        directory -> {
+          RegisterMachine machine = new RegisterMachine(node.disk, directory, genesis);
+          node.machines.put(group, machine);
+          return machine;
+        });
+  }
+
   void start(int id) throws IOException {
     Node node = nodes.get(id);
     List<ReplicaSpec> specs =
-        groups.stream()
-            .map(group ->
-                new ReplicaSpec(
-                    group,
-                    "g" + group,
-                    node.founders,
-                    node.isNew,
-                    MAX_COMMAND_BYTES,
-                    directory -> {
-                      RegisterMachine machine = new RegisterMachine(node.disk, directory, genesis);
-                      node.machines.put(group, machine);
-                      return machine;
-                    }))
-            .toList();
+        groups.stream().map(group -> spec(id, group, node.founders, node.isNew)).toList();
     NodeOptions options =
         new NodeOptions(
             id,

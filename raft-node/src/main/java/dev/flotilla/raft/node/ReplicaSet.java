@@ -1,0 +1,313 @@
+package dev.flotilla.raft.node;
+
+import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.apply.ApplierWork;
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.fsm.StateStorageException;
+import dev.flotilla.raft.log.LogDamagedException;
+import dev.flotilla.raft.log.ReplicaDamagedException;
+import dev.flotilla.raft.log.WriteAheadLog;
+import dev.flotilla.raft.replica.MembershipChanges;
+import dev.flotilla.raft.replica.RecoveredReplica;
+import dev.flotilla.raft.replica.Replica;
+import dev.flotilla.raft.replica.ReplicaContext;
+import dev.flotilla.raft.replica.ReplicaOpening;
+import dev.flotilla.raft.replica.StorageFailure;
+import dev.flotilla.raft.replica.Tombstones;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's open replicas, and the steps that open and delete one while the node runs (H58). The
+ * loop's thread only, unless stated otherwise. Slow file work runs on the snapshot worker.
+ *
+ * <p>A closed replica leaves the loop, then the applier, then the snapshot worker. Each works in
+ * order, so all events of the old replica have reached the loop before its group can open again.
+ */
+final class ReplicaSet {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaSet.class);
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  final SortedMap<Integer, Replica> open = new TreeMap<>();
+  final MembershipChanges changes;
+  final PeerSet peers;
+
+  /** Read by the transport's threads. */
+  final Map<Integer, ClientIngress.Group> accepting = new ConcurrentHashMap<>();
+
+  /** The groups with data on this node, open or not. Read by any thread. */
+  final Set<Integer> stored = ConcurrentHashMap.newKeySet();
+
+  private final ReplicaContext context;
+  private final EventQueue queue;
+  private final WriteAheadLog wal;
+  private final Function<ReplicaSpec, ReplicaOpening> opener;
+  private final Map<Integer, ReplicaSpec> specs = new TreeMap<>();
+
+  /** The result of the one operation that runs for a group. */
+  private final Map<Integer, CompletableFuture<Boolean>> running = new TreeMap<>();
+
+  private final Map<Integer, ReplicaOpening> openings = new TreeMap<>();
+
+  private final ArrayDeque<Runnable> whenDurable = new ArrayDeque<>();
+
+  /** Groups that may have a tombstone. The next start would delete a new replica of theirs. */
+  private final Set<Integer> halfDeleted = new TreeSet<>();
+
+  /**
+   * @param onDisk the groups that have a folder
+   */
+  ReplicaSet(
+      ReplicaContext context,
+      EventQueue queue,
+      WriteAheadLog wal,
+      Set<Integer> onDisk,
+      Function<ReplicaSpec, ReplicaOpening> opener) {
+    this.context = context;
+    this.queue = queue;
+    this.wal = wal;
+    this.opener = opener;
+    this.changes = new MembershipChanges(context);
+    this.peers = new PeerSet(context.options.node(), context.addresses, context.env.transport());
+    stored.addAll(onDisk);
+    stored.addAll(wal.groups());
+  }
+
+  void add(RecoveredReplica replica) {
+    ReplicaSpec spec = replica.spec();
+    int group = spec.group();
+    // Before the applier has the state machine, because the replica reads its position.
+    open.put(group, new Replica(context, replica));
+    specs.put(group, spec);
+    stored.add(group);
+    context.applier.submit(new ApplierWork.Open(replica.stateMachine()));
+    context.snapshots.exchange().register(group, replica.snapshots());
+    context.metrics.add(group, replica.stateMachine().metrics);
+    accepting.put(group, new ClientIngress.Group(spec.maxCommandBytes(), replica.inflight()));
+  }
+
+  void open(ReplicaSpec spec, CompletableFuture<Boolean> done) {
+    int group = spec.group();
+    if (open.containsKey(group) || running.putIfAbsent(group, done) != null) {
+      done.complete(false);
+    } else if (halfDeleted.contains(group)) {
+      erase(group, () -> prepare(spec));
+    } else {
+      prepare(spec);
+    }
+  }
+
+  private void prepare(ReplicaSpec spec) {
+    int group = spec.group();
+    ReplicaOpening opening = opener.apply(spec);
+    openings.put(group, opening);
+    stored.add(group);
+    offLoop(
+        group,
+        opening::prepare,
+        () -> {
+          RecoveredReplica replica = opening.finish();
+          // A vote in the folder of a group that the log lacks would look like a lost log.
+          whenDurable.add(() -> {
+            openings.remove(group);
+            add(replica);
+            succeed(group);
+          });
+        });
+  }
+
+  /** Reopens, as founders, the replicas that are empty and have heard from no member. */
+  void bootstrap(CompletableFuture<Boolean> done) {
+    List<ReplicaSpec> waiting =
+        specs.values().stream()
+            .filter(spec -> !running.containsKey(spec.group()) && awaitsBootstrap(spec.group()))
+            .map(ReplicaSpec::asNew)
+            .toList();
+    if (waiting.isEmpty()) {
+      done.complete(false);
+      return;
+    }
+    Disk disk = context.env.disk();
+    try {
+      // Blocks the loop for one small file write, once in a cluster's lifetime.
+      BootstrapMarker.set(disk);
+    } catch (IOException e) {
+      done.completeExceptionally(e);
+      return;
+    }
+    List<CompletableFuture<Boolean>> founded = new ArrayList<>();
+    for (ReplicaSpec spec : waiting) {
+      if (spec.isNew()) {
+        founded.add(new CompletableFuture<>());
+        running.put(spec.group(), founded.getLast());
+        close(spec.group(), () -> prepare(spec));
+      }
+    }
+    var _ =
+        CompletableFuture.allOf(founded.toArray(CompletableFuture[]::new))
+            .thenRun(() -> {
+              try {
+                BootstrapMarker.clear(disk);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            })
+            .handle((_, failure) ->
+                failure == null ? done.complete(true) : done.completeExceptionally(failure));
+  }
+
+  private boolean awaitsBootstrap(int group) {
+    CoreStatus status = Objects.requireNonNull(open.get(group)).status();
+    return status.membership().isEmpty() && status.lastIndex() == 0 && status.term() == 0;
+  }
+
+  void delete(int group, long incarnation, CompletableFuture<Boolean> done) {
+    Replica replica = open.get(group);
+    boolean meant =
+        incarnation == 0
+            ? stored.contains(group)
+            : replica != null && replica.folder.identity().incarnation() == incarnation;
+    if (!meant || running.putIfAbsent(group, done) != null) {
+      done.complete(false);
+      return;
+    }
+    Step deleted =
+        () -> {
+          log.info("{}: its replica of group {} is deleted", context.options.name(), group);
+          succeed(group);
+        };
+    if (replica == null) {
+      erase(group, deleted);
+    } else {
+      close(group, () -> erase(group, deleted));
+    }
+  }
+
+  private void close(int group, Step then) {
+    Replica replica = Objects.requireNonNull(open.remove(group));
+    specs.remove(group);
+    accepting.remove(group);
+    context.metrics.remove(group);
+    peers.invalidate();
+    changes.close(group);
+    replica.close(ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node has closed its replica");
+    try {
+      replica.persistHardState();
+    } finally {
+      closeFolder(replica);
+    }
+    Step unregister = () -> context.snapshots.exchange().unregister(group);
+    context.applier.submit(new ApplierWork.Close(group, () -> offLoop(group, unregister, then)));
+  }
+
+  private void closeFolder(Replica replica) {
+    try {
+      replica.folder.close();
+    } catch (IOException e) {
+      log.warn("{}: closing its folder", replica.folder.name(), e);
+    }
+  }
+
+  /** See {@link Tombstones} for the order. */
+  private void erase(int group, Step then) {
+    Disk disk = context.env.disk();
+    halfDeleted.add(group);
+    Step erased =
+        () -> {
+          halfDeleted.remove(group);
+          stored.remove(group);
+          then.run();
+        };
+    offLoop(
+        group,
+        () -> Tombstones.begin(disk, group),
+        () -> {
+          if (wal.group(group).isPresent()) {
+            wal.remove(group);
+          }
+          whenDurable.add(() -> offLoop(group, () -> Tombstones.finish(disk, group), erased));
+        });
+  }
+
+  /** Runs one step on the snapshot worker and the next on the loop. Any thread. */
+  private void offLoop(int group, Step slow, Step next) {
+    context.snapshots.add(() -> {
+      try {
+        slow.run();
+        queue.add(new LoopEvent.StepDone(() -> onLoop(group, next)));
+      } catch (IOException | RuntimeException e) {
+        queue.add(new LoopEvent.StepDone(() -> fail(group, e)));
+      }
+    });
+  }
+
+  private void onLoop(int group, Step step) {
+    try {
+      step.run();
+    } catch (StorageFailure e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      fail(group, e);
+    }
+  }
+
+  /** Everything in the log is durable. */
+  void durable() {
+    while (!whenDurable.isEmpty()) {
+      whenDurable.remove().run();
+    }
+  }
+
+  private void succeed(int group) {
+    Objects.requireNonNull(running.remove(group)).complete(true);
+  }
+
+  /** A failed disk stops the node (H32). After other failures the operation can be repeated. */
+  private void fail(int group, Exception cause) {
+    openings.remove(group);
+    Objects.requireNonNull(running.remove(group)).completeExceptionally(cause);
+    boolean io =
+        cause instanceof IOException
+            || cause instanceof UncheckedIOException
+            || cause instanceof StateStorageException;
+    boolean damage =
+        cause instanceof ReplicaDamagedException || cause instanceof LogDamagedException;
+    if (io && !damage && !DiskFullException.isCauseOf(cause)) {
+      throw new StorageFailure("opening or deleting the replica of group " + group, cause);
+    }
+  }
+
+  /** Fails the operations that run, because the loop has stopped. */
+  void abandon(String message) {
+    List<CompletableFuture<Boolean>> all = List.copyOf(running.values());
+    running.clear();
+    all.forEach(done -> done.completeExceptionally(new IllegalStateException(message)));
+  }
+
+  /** Closes the replicas' files. Called after the last pass of every thread. */
+  void closeFiles() {
+    Exception stopped = new IllegalStateException("the node has stopped");
+    openings.values().forEach(opening -> opening.abandon(stopped));
+    open.values().forEach(this::closeFolder);
+  }
+}

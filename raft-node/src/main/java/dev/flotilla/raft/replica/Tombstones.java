@@ -1,0 +1,71 @@
+package dev.flotilla.raft.replica;
+
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFiles;
+import java.io.IOException;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The marker files of deleted replicas, beside the groups' folders.
+ *
+ * <p>A deletion writes {@code groups/g<id>.deleting}, then the log's REMOVE record, then deletes
+ * the folder. After a crash, the next start finds the marker and repeats the other steps. At the
+ * end the marker becomes {@code groups/g<id>.deleted} and stays: a node that has had a replica of a
+ * group may join it again, but never founds it again (H50).
+ */
+public final class Tombstones {
+  private static final String DELETING = ".deleting";
+  private static final String DELETED = ".deleted";
+
+  private Tombstones() {}
+
+  /** Decides the deletion; durable on return. */
+  public static void begin(Disk disk, int group) throws IOException {
+    disk.createDirectories(ReplicaFolder.GROUPS);
+    DiskFiles.createMarker(disk, ReplicaFolder.path(group) + DELETING);
+    // An earlier attempt may have created the marker without making its name durable.
+    disk.syncDirectory(ReplicaFolder.GROUPS);
+  }
+
+  /** Deletes the group's folder. Its removal from the log must be durable. */
+  public static void finish(Disk disk, int group) throws IOException {
+    String folder = ReplicaFolder.path(group);
+    disk.deleteRecursively(folder);
+    disk.syncDirectory(ReplicaFolder.GROUPS);
+    disk.rename(folder + DELETING, folder + DELETED);
+    disk.syncDirectory(ReplicaFolder.GROUPS);
+  }
+
+  /** Whether this node has ever deleted a replica of the group, or has begun to. */
+  public static boolean exists(Disk disk, int group) throws IOException {
+    String folder = ReplicaFolder.path(group);
+    return disk.exists(folder + DELETED) || disk.exists(folder + DELETING);
+  }
+
+  /** The groups whose deletion a crash has interrupted. */
+  public static SortedSet<Integer> unfinished(Disk disk) throws IOException {
+    return groups(disk, DELETING);
+  }
+
+  /** The groups that have a folder and are not being deleted. */
+  public static SortedSet<Integer> survivors(Disk disk) throws IOException {
+    SortedSet<Integer> groups = groups(disk, "");
+    groups.removeAll(unfinished(disk));
+    return groups;
+  }
+
+  private static SortedSet<Integer> groups(Disk disk, String suffix) throws IOException {
+    Pattern names = Pattern.compile("g(\\d{1,9})" + Pattern.quote(suffix));
+    SortedSet<Integer> groups = new TreeSet<>();
+    for (String name : disk.list(ReplicaFolder.GROUPS)) {
+      Matcher matcher = names.matcher(name);
+      if (matcher.matches()) {
+        groups.add(Integer.parseInt(matcher.group(1)));
+      }
+    }
+    return groups;
+  }
+}
