@@ -1,5 +1,6 @@
 package dev.flotilla.control.state;
 
+import java.util.function.Predicate;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.flotilla.client.meta.MetaCopy;
@@ -189,16 +190,27 @@ public final class ClusterState {
   public SlotTable wantedSlots() {
     SlotTable known = wanted;
     if (known == null) {
-      List<RingGroup> ring =
-          specs.values().stream()
-              .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV)
-              .filter(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE)
-              .filter(spec -> spec.getWeight() > 0)
-              .map(spec -> new RingGroup(spec.getId(), spec.getName(), spec.getWeight()))
-              .toList();
-      known = ring.isEmpty() ? slots : Ring.table(ring, slots.epoch());
+      known = ring(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);
       wanted = known;
     }
     return known;
+  }
+
+  /** The {@link #wantedSlots} once the groups that are being founded are active. */
+  public SlotTable finalSlots() {
+    Predicate<GroupSpec> founding = spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING;
+    return specs.values().stream().noneMatch(founding)
+        ? wantedSlots()
+        : ring(founding.or(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE));
+  }
+
+  private SlotTable ring(Predicate<GroupSpec> onRing) {
+    List<RingGroup> ring =
+        specs.values().stream()
+            .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV && spec.getWeight() > 0)
+            .filter(onRing)
+            .map(spec -> new RingGroup(spec.getId(), spec.getName(), spec.getWeight()))
+            .toList();
+    return ring.isEmpty() ? slots : Ring.table(ring, slots.epoch());
   }
 }

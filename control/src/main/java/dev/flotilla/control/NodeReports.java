@@ -1,0 +1,64 @@
+package dev.flotilla.control;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * What the nodes said about themselves at one time.
+ *
+ * @param nodes those that answered, by id
+ */
+public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
+
+  /** Asks all nodes of the cluster at once. */
+  public static CompletableFuture<NodeReports> ask(ClusterState state, NodeCalls calls) {
+    SortedMap<Integer, CompletableFuture<Optional<NodeStatus>>> asked = new TreeMap<>();
+    state.addresses().forEach((node, address) -> asked.put(node, calls.status(node, address)));
+    return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> {
+          SortedMap<Integer, NodeStatus> answered = new TreeMap<>();
+          asked.forEach(
+              (node, answer) -> answer.join().ifPresent(status -> answered.put(node, status)));
+          return new NodeReports(answered);
+        });
+  }
+
+  public Optional<NodeStatus> of(int node) {
+    return Optional.ofNullable(nodes.get(node));
+  }
+
+  public boolean answers(int node) {
+    return nodes.containsKey(node);
+  }
+
+  /** The replica that leads a group in the highest term. */
+  public Optional<ReplicaStatus> leaderOf(int group) {
+    return replicasOf(group)
+        .filter(replica -> replica.getRole() == Role.ROLE_LEADER)
+        .max(Comparator.comparingLong(ReplicaStatus::getTerm));
+  }
+
+  /** The replica of a group that has applied the most. */
+  public Optional<ReplicaStatus> newestOf(int group) {
+    return replicasOf(group).max(Comparator.comparingLong(ReplicaStatus::getAppliedIndex));
+  }
+
+  /** Of a group's keys and values; 0 when none of its replicas answered. */
+  public long bytesOf(int group) {
+    return newestOf(group).map(ReplicaStatus::getStateBytes).orElse(0L);
+  }
+
+  private Stream<ReplicaStatus> replicasOf(int group) {
+    return nodes.values().stream()
+        .flatMap(node -> node.getReplicasList().stream())
+        .filter(replica -> replica.getGroup() == group);
+  }
+}

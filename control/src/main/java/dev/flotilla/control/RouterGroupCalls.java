@@ -1,0 +1,41 @@
+package dev.flotilla.control;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.RawAnswer;
+import dev.flotilla.client.routing.RawRequest;
+import dev.flotilla.client.routing.Router;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The control plane's calls, sent by a router whose connections call the service {@code Control}.
+ */
+public final class RouterGroupCalls implements GroupCalls {
+  private final Router router;
+
+  public RouterGroupCalls(Router router) {
+    this.router = router;
+  }
+
+  @Override
+  public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
+    return send(new RawRequest.Command(group, command), timeoutNanos);
+  }
+
+  @Override
+  public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
+    return send(new RawRequest.Query(group, query, Consistency.LINEARIZABLE, true), timeoutNanos);
+  }
+
+  private CompletableFuture<ByteString> send(RawRequest request, long timeoutNanos) {
+    return router
+        .execute(request, new CallOptions(timeoutNanos, null))
+        .thenApply(answer ->
+            switch (answer) {
+              case RawAnswer.Answered answered -> answered.result();
+              case KvAnswer.Failed failed -> throw new IllegalStateException(failed.message());
+            });
+  }
+}

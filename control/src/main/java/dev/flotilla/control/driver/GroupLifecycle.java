@@ -1,0 +1,71 @@
+package dev.flotilla.control.driver;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/** Puts founded groups on the ring, and removes drained ones. */
+final class GroupLifecycle {
+  /** An empty group stays this long, so that watches can read its last changes. */
+  static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** By group: since when it is known to be drained. */
+  private final SortedMap<Integer, Long> drainedSince = new TreeMap<>();
+
+  static boolean hasWork(ClusterState state) {
+    return state.specs().values().stream()
+        .anyMatch(spec ->
+            spec.getState() == GroupState.GROUP_STATE_FOUNDING
+                || (spec.getState() == GroupState.GROUP_STATE_DRAINING
+                    && isDrained(state, spec.getId())));
+  }
+
+  /** The changes that are due; each stands alone. */
+  List<StateChange> next(ClusterState state, NodeReports reports, long nowNanos) {
+    List<StateChange> changes = new ArrayList<>();
+    for (GroupSpec spec : state.specs().values()) {
+      int id = spec.getId();
+      if (spec.getState() == GroupState.GROUP_STATE_FOUNDING && serves(reports, id)) {
+        changes.add(
+            new StateChange(state)
+                .put(spec.toBuilder().setState(GroupState.GROUP_STATE_ACTIVE).build()));
+      }
+      if (spec.getState() != GroupState.GROUP_STATE_DRAINING || !isDrained(state, id)) {
+        drainedSince.remove(id);
+      } else if (nowNanos - drainedSince.computeIfAbsent(id, _ -> nowNanos) >= LINGER_NANOS) {
+        changes.add(
+            new StateChange(state)
+                .requireUnchanged(StateKeys.SLOTS)
+                .requireNoWrites(StateKeys.MOVES)
+                .put(
+                    spec.toBuilder()
+                        .setState(GroupState.GROUP_STATE_REMOVED)
+                        .clearReplicaMove()
+                        .build())
+                .delete(StateKeys.GROUPS + id));
+      }
+    }
+    return changes;
+  }
+
+  private static boolean serves(NodeReports reports, int group) {
+    return reports
+        .leaderOf(group)
+        .filter(leader -> leader.getAppliedIndex() > 0 && leader.getOutOfService().isEmpty())
+        .isPresent();
+  }
+
+  private static boolean isDrained(ClusterState state, int group) {
+    return state.slots().slotCount(group) == 0
+        && state.moves().values().stream()
+            .noneMatch(move -> move.getSource() == group || move.getTarget() == group);
+  }
+}

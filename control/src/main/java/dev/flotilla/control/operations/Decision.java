@@ -1,0 +1,20 @@
+package dev.flotilla.control.operations;
+
+import dev.flotilla.control.state.StateChange;
+import java.util.List;
+
+/**
+ * What an operation has decided.
+ *
+ * @param change empty when the wanted state is already so
+ * @param slots that have to move afterwards
+ * @param nodes the names of those that get new replicas
+ */
+record Decision(StateChange change, String summary, int slots, long bytes, List<String> nodes) {
+
+  ChangeResult result(boolean dryRun) {
+    long seconds = Transfers.guessSeconds(slots, bytes);
+    return new ChangeResult(
+        summary, dryRun, !dryRun && !change.isEmpty(), slots, bytes, seconds, nodes);
+  }
+}

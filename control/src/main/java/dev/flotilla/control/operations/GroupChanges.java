@@ -1,0 +1,351 @@
+package dev.flotilla.control.operations;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.placement.NodeChoice;
+import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.control.v1.Founder;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.Resharding;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** Decides on changes of the set of groups and of their weights. Pure. */
+final class GroupChanges {
+  private static final int MAX_ID = 65_535;
+  private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,5}$");
+
+  private final ClusterState state;
+  private final NodeReports reports;
+  private final ChangeOptions options;
+  private final long nowMillis;
+  private final StateChange change;
+
+  GroupChanges(ClusterState state, NodeReports reports, ChangeOptions options, long nowMillis) {
+    this.state = state;
+    this.reports = reports;
+    this.options = options;
+    this.nowMillis = nowMillis;
+    // Of two operators who each remove one of the last two groups, only one may succeed.
+    this.change =
+        new StateChange(state).requireNoWrites(StateKeys.SPECS).requireNoWrites(StateKeys.NODES);
+  }
+
+  Decision add(NewGroup wanted) {
+    Names.check(wanted.name());
+    GroupKind kind =
+        switch (wanted.kind().toLowerCase(Locale.ROOT)) {
+          case "kv" -> GroupKind.GROUP_KIND_KV;
+          case "mvcc" -> GroupKind.GROUP_KIND_MVCC;
+          default -> throw RefusedChange.invalid("The kind of a group is kv or mvcc.");
+        };
+    if (wanted.weight() != 0) {
+      checkWeight(kind, wanted.weight());
+    }
+    Optional<GroupSpec> existing = state.groupNamed(wanted.name());
+    if (existing.isPresent()) {
+      return addAgain(existing.get(), kind, wanted);
+    }
+    List<NodeSpec> nodes = wanted.nodes().isEmpty() ? leastLoaded() : named(wanted.nodes());
+    GroupSpec.Builder spec =
+        GroupSpec.newBuilder()
+            .setId(freeId(wanted.name()))
+            .setName(wanted.name())
+            .setKind(kind)
+            .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, wanted.weight()) : 0)
+            .setState(GroupState.GROUP_STATE_FOUNDING);
+    Members.Builder members = Members.newBuilder();
+    for (NodeSpec node : nodes) {
+      spec.addFounders(
+          Founder.newBuilder()
+              .setNode(node.getId())
+              .setIncarnation(node.getIncarnation())
+              .setAddress(node.getAddress()));
+      members.addMembers(
+          Member.newBuilder().setNode(node.getId()).setAddress(node.getAddress()).setVoter(true));
+    }
+    change.put(spec.build());
+    change.put(
+        GroupLayout.newBuilder()
+            .setId(spec.getId())
+            .setName(spec.getName())
+            .setKind(kind)
+            .setMembers(members)
+            .build());
+    List<String> names = nodes.stream().map(NodeSpec::getName).toList();
+    return decide("Add %s on %s.".formatted(wanted.name(), String.join(", ", names)), names);
+  }
+
+  /** The same request again is no error, and brings a draining group back. */
+  private Decision addAgain(GroupSpec spec, GroupKind kind, NewGroup wanted) {
+    List<String> nodes =
+        state.members(spec.getId()).stream()
+            .map(member -> Names.ofNode(state, member.getNode()))
+            .toList();
+    boolean draining = spec.getState() == GroupState.GROUP_STATE_DRAINING;
+    int weight = wanted.weight() == 0 ? spec.getWeight() : wanted.weight();
+    if (isMeta(spec)
+        || kind != spec.getKind()
+        || (weight != spec.getWeight() && !draining)
+        || !(wanted.nodes().isEmpty()
+            || new TreeSet<>(wanted.nodes()).equals(new TreeSet<>(nodes)))) {
+      throw RefusedChange.conflict(
+          "The name %s is in use: by a group of the kind %s%s on %s."
+              .formatted(
+                  spec.getName(),
+                  Names.of(spec.getKind()),
+                  spec.getWeight() == 0 ? "" : " with the weight " + spec.getWeight(),
+                  String.join(", ", nodes)));
+    }
+    if (!draining) {
+      return decide(spec.getName() + " is there already.", List.of());
+    }
+    change.put(spec.toBuilder().setState(GroupState.GROUP_STATE_ACTIVE).setWeight(weight).build());
+    return decide("Keep %s, which was being removed.".formatted(spec.getName()), List.of());
+  }
+
+  Decision remove(String name, boolean deleteData) {
+    if (state.groupNamed(name).isEmpty()
+        && state.specs().values().stream().anyMatch(spec -> spec.getName().equals(name))) {
+      return decide(name + " is removed already.", List.of());
+    }
+    GroupSpec spec = find(name);
+    if (isMeta(spec)) {
+      throw RefusedChange.conflict("meta holds the layout of the cluster, and cannot be removed.");
+    }
+    if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {
+      return decide(name + " is being removed already.", List.of());
+    }
+    boolean founding = spec.getState() == GroupState.GROUP_STATE_FOUNDING;
+    if (spec.getKind() == GroupKind.GROUP_KIND_MVCC && !deleteData) {
+      throw RefusedChange.conflict(
+          "%s is of the kind mvcc, so its keys cannot move. To delete them with it: --delete-data"
+              .formatted(name));
+    }
+    if (spec.getKind() == GroupKind.GROUP_KIND_KV
+        && state.specs().values().stream()
+            .noneMatch(other -> other.getId() != spec.getId() && isOnRing(other))) {
+      throw RefusedChange.conflict(
+          "%s is the last group of the kind kv, so its keys have nowhere to go.".formatted(name));
+    }
+    if (founding || spec.getKind() == GroupKind.GROUP_KIND_MVCC) {
+      change.put(
+          spec.toBuilder().setState(GroupState.GROUP_STATE_REMOVED).clearReplicaMove().build());
+      change.delete(StateKeys.GROUPS + spec.getId());
+    } else {
+      change.put(spec.toBuilder().setState(GroupState.GROUP_STATE_DRAINING).build());
+    }
+    return decide("Remove %s.".formatted(name), List.of());
+  }
+
+  Decision weigh(String name, int weight) {
+    GroupSpec spec = find(name);
+    checkWeight(spec.getKind(), weight);
+    if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {
+      throw RefusedChange.conflict(
+          "%1$s is being removed. To keep it: flotilla groups add %1$s --weight %2$s"
+              .formatted(name, weight));
+    }
+    if (weight == spec.getWeight()) {
+      return decide("%s has the weight %s already.".formatted(name, weight), List.of());
+    }
+    change.put(spec.toBuilder().setWeight(weight).build());
+    return decide(
+        "Change the weight of %s from %s to %s.".formatted(name, spec.getWeight(), weight),
+        List.of());
+  }
+
+  private Decision decide(String summary, List<String> nodes) {
+    ClusterState after = change.result();
+    Transfers transfers = Transfers.between(state.slots(), after.finalSlots(), reports);
+    if (!change.isEmpty() && transfers.slots() > 0) {
+      checkLeaders(transfers);
+      checkDisks(after, transfers);
+      allowMoves();
+      change.put(
+          Resharding.newBuilder()
+              .setStartedAtMillis(nowMillis)
+              .setSlots(transfers.slots())
+              .build());
+    }
+    return new Decision(change, summary, transfers.slots(), transfers.bytes(), nodes);
+  }
+
+  private void checkLeaders(Transfers transfers) {
+    for (int group : transfers.groups()) {
+      GroupSpec spec = state.specs().get(group);
+      if (spec == null || spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
+        continue;
+      }
+      // An election passes; a lost majority does not.
+      List<Member> voters = state.members(group).stream().filter(Member::getVoter).toList();
+      long answering = voters.stream().filter(voter -> reports.answers(voter.getNode())).count();
+      if (answering <= voters.size() / 2 && reports.leaderOf(group).isEmpty()) {
+        throw RefusedChange.conflict(
+            "Slots of %s would move, but only %s of its %s voters answer."
+                .formatted(spec.getName(), answering, voters.size()));
+      }
+    }
+  }
+
+  /** Space that a node gets back is not counted: it arrives only after the moves. */
+  private void checkDisks(ClusterState after, Transfers transfers) {
+    SortedMap<Integer, Long> needed = new TreeMap<>();
+    transfers
+        .bytesIn()
+        .forEach((group, bytes) ->
+            after.members(group).forEach(m -> needed.merge(m.getNode(), bytes, Long::sum)));
+    needed.forEach((node, bytes) -> {
+      NodeStatus status = reports.nodes().get(node);
+      if (status != null && !NodeChoice.hasRoom(status, bytes)) {
+        throw RefusedChange.conflict(
+            "%s has too little disk space: %s MiB are free, and it needs %s MiB."
+                .formatted(
+                    Names.ofNode(state, node),
+                    status.getDiskUsableBytes() >> 20,
+                    Math.ceilDiv(bytes + NodeChoice.DISK_MARGIN_BYTES, 1 << 20)));
+      }
+    });
+  }
+
+  private void allowMoves() {
+    if (state.movesAllowed()) {
+      return;
+    }
+    SortedSet<String> old = new TreeSet<>();
+    reports.nodes().values().forEach(node -> old.addAll(node.getOldClientsList()));
+    if (!old.isEmpty() && !options.force()) {
+      throw RefusedChange.conflict(
+          ("Clients of 0.1 are connected from %s. They stop working when the first slot moves:"
+                  + " update their jar, or go on with --force.")
+              .formatted(String.join(", ", old.stream().limit(10).toList())));
+    }
+    change.put(ClusterLevel.newBuilder().setLevel(state.level()).setMovesAllowed(true).build());
+  }
+
+  /** As many nodes as the other groups of keys have voters. */
+  private List<NodeSpec> leastLoaded() {
+    int count =
+        state.specs().values().stream()
+            .filter(GroupChanges::isOnRing)
+            .mapToInt(spec -> voters(spec))
+            .min()
+            .orElse(3);
+    NodeChoice choice = new NodeChoice(state);
+    SortedMap<Integer, NodeSpec> chosen = new TreeMap<>();
+    while (chosen.size() < count) {
+      NodeSpec next =
+          choice
+              .next(chosen.keySet(), node -> isUp(node) && hasRoom(node))
+              .orElseThrow(() ->
+                  RefusedChange.conflict(
+                      ("A group needs %s nodes, but only %s answer, have disk space and are not"
+                              + " being removed. See: flotilla nodes")
+                          .formatted(count, chosen.size())));
+      chosen.put(next.getId(), next);
+    }
+    return List.copyOf(chosen.values());
+  }
+
+  private int voters(GroupSpec spec) {
+    return Math.max(1, (int) state.members(spec.getId()).stream().filter(Member::getVoter).count());
+  }
+
+  private List<NodeSpec> named(List<String> names) {
+    SortedMap<Integer, NodeSpec> nodes = new TreeMap<>();
+    for (String name : names) {
+      Names.check(name);
+      NodeSpec node =
+          state
+              .nodeNamed(name)
+              .orElseThrow(() ->
+                  RefusedChange.notFound(
+                      "There is no node %s. See: flotilla nodes".formatted(name)));
+      if (nodes.put(node.getId(), node) != null) {
+        throw RefusedChange.invalid(name + " is named twice.");
+      }
+      if (node.getState() != NodeState.NODE_STATE_ACTIVE) {
+        throw RefusedChange.conflict(name + " is being removed.");
+      }
+      if (!isUp(node)) {
+        throw RefusedChange.conflict(
+            name + " does not answer, and a group is founded by all its nodes together.");
+      }
+      if (!hasRoom(node)) {
+        throw RefusedChange.conflict(name + " has too little disk space.");
+      }
+    }
+    return List.copyOf(nodes.values());
+  }
+
+  /** Whether the node answers from the disk that it has registered. */
+  private boolean isUp(NodeSpec node) {
+    return reports
+        .of(node.getId())
+        .filter(status -> status.getIncarnation() == node.getIncarnation())
+        .isPresent();
+  }
+
+  private boolean hasRoom(NodeSpec node) {
+    return reports.of(node.getId()).filter(status -> NodeChoice.hasRoom(status, 0)).isPresent();
+  }
+
+  /** The number at the end of the name, as in the cluster file, unless it was ever used. */
+  private int freeId(String name) {
+    Matcher number = TRAILING_NUMBER.matcher(name);
+    IntStream preferred =
+        number.find() ? IntStream.of(Integer.parseInt(number.group())) : IntStream.empty();
+    // Other ids begin high, so that they do not take the numbers of later names.
+    return IntStream.concat(
+            preferred, IntStream.range(0, MAX_ID).map(i -> (2_000 + i) % MAX_ID + 1))
+        .filter(id -> id >= 1 && id <= MAX_ID && !state.specs().containsKey(id))
+        .findFirst()
+        .orElseThrow(() -> RefusedChange.conflict("All " + MAX_ID + " ids of groups are used."));
+  }
+
+  private GroupSpec find(String name) {
+    Names.check(name);
+    return state
+        .groupNamed(name)
+        .orElseThrow(() ->
+            RefusedChange.notFound("There is no group %s. See: flotilla groups".formatted(name)));
+  }
+
+  private static void checkWeight(GroupKind kind, int weight) {
+    if (kind != GroupKind.GROUP_KIND_KV) {
+      throw RefusedChange.invalid("Only a group of the kind kv has a weight.");
+    }
+    if (weight < 1 || weight > RingGroup.MAX_WEIGHT) {
+      throw RefusedChange.invalid("A weight is from 1 to " + RingGroup.MAX_WEIGHT + ".");
+    }
+  }
+
+  private static boolean isOnRing(GroupSpec spec) {
+    return spec.getKind() == GroupKind.GROUP_KIND_KV
+        && spec.getState() == GroupState.GROUP_STATE_ACTIVE;
+  }
+
+  private static boolean isMeta(GroupSpec spec) {
+    return spec.getKind() == GroupKind.GROUP_KIND_MVCC && spec.getName().equals(GroupView.META);
+  }
+}

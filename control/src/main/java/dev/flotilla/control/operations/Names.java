@@ -1,0 +1,39 @@
+package dev.flotilla.control.operations;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/** Names of groups, nodes and states, as operators read and write them. */
+final class Names {
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+
+  private Names() {}
+
+  static void check(String name) {
+    if (!NAME.matcher(name).matches()) {
+      throw RefusedChange.invalid(
+          "A name has up to 63 letters, digits, dots, dashes and underscores, and begins with a"
+              + " letter or digit.");
+    }
+  }
+
+  static String ofNode(ClusterState state, int id) {
+    NodeSpec node = state.nodes().get(id);
+    return node == null ? "n" + id : node.getName();
+  }
+
+  static String ofGroup(ClusterState state, int id) {
+    GroupSpec spec = state.specs().get(id);
+    GroupLayout group = state.groups().get(id);
+    return spec != null ? spec.getName() : group != null ? group.getName() : "g" + id;
+  }
+
+  /** {@code GROUP_STATE_ACTIVE} is {@code active}. */
+  static String of(Enum<?> value) {
+    return value.name().substring(value.name().lastIndexOf('_') + 1).toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,153 @@
+package dev.flotilla.control.operations;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.placement.NodeChoice;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Decides on changes of the set of nodes. Pure. */
+final class NodeChanges {
+  private final ClusterState state;
+  private final StateChange change;
+
+  NodeChanges(ClusterState state) {
+    this.state = state;
+    this.change = new StateChange(state).requireNoWrites(StateKeys.NODES);
+  }
+
+  /** A node may come back with another address, zone or disk, but not with another id or name. */
+  StateChange register(NodeSpec node) {
+    Names.check(node.getName());
+    NodeSpec known = state.nodes().get(node.getId());
+    if (known != null && known.getState() == NodeState.NODE_STATE_REMOVED) {
+      boolean sameDisk =
+          known.getIncarnation() == node.getIncarnation() || known.getIncarnation() == 0;
+      if (sameDisk && known.getName().equals(node.getName())) {
+        throw RefusedChange.conflict(
+            "%s was removed from the cluster. With an empty folder it joins as a new node."
+                .formatted(known.getName()));
+      }
+      known = null;
+    }
+    if (known != null && !known.getName().equals(node.getName())) {
+      throw RefusedChange.conflict(
+          "The id %s belongs to %s. Give %s a name that ends with another number."
+              .formatted(node.getId(), known.getName(), node.getName()));
+    }
+    Optional<NodeSpec> namesake = state.nodeNamed(node.getName());
+    if (namesake.isPresent() && namesake.get().getId() != node.getId()) {
+      throw RefusedChange.conflict(
+          "The name %s belongs to the node with the id %s."
+              .formatted(node.getName(), namesake.get().getId()));
+    }
+    NodeSpec.Builder record =
+        known != null
+            ? known.toBuilder()
+            : NodeSpec.newBuilder()
+                .setId(node.getId())
+                .setName(node.getName())
+                .setState(NodeState.NODE_STATE_ACTIVE);
+    record
+        .setAddress(node.getAddress())
+        .setHttpAddress(node.getHttpAddress())
+        .setIncarnation(node.getIncarnation());
+    if (!node.getZone().isEmpty()) {
+      record.setZone(node.getZone());
+    }
+    return record.build().equals(known) ? change : change.put(record.build());
+  }
+
+  Decision remove(String name, NodeReports reports) {
+    if (state.nodeNamed(name).isEmpty()
+        && state.nodes().values().stream().anyMatch(node -> node.getName().equals(name))) {
+      return new Decision(change, name + " is removed already.", 0, 0, List.of());
+    }
+    NodeSpec node = find(name);
+    boolean draining = node.getState() == NodeState.NODE_STATE_DRAINING;
+    NodeChoice choice = new NodeChoice(state);
+    SortedSet<String> targets = new TreeSet<>();
+    SortedMap<Integer, Long> arriving = new TreeMap<>();
+    long bytes = 0;
+    for (GroupLayout group : state.groups().values()) {
+      SortedSet<Integer> others = NodeChoice.nodesOf(state, group.getId());
+      if (!others.remove(node.getId())) {
+        continue;
+      }
+      long size = reports.bytesOf(group.getId());
+      bytes += size;
+      if (draining) {
+        continue;
+      }
+      checkMajority(group, reports);
+      NodeSpec target =
+          choice
+              .next(
+                  others,
+                  other ->
+                      other.getId() != node.getId()
+                          && reports
+                              .of(other.getId())
+                              .filter(status ->
+                                  NodeChoice.hasRoom(
+                                      status, size + arriving.getOrDefault(other.getId(), 0L)))
+                              .isPresent())
+              .orElseThrow(() ->
+                  RefusedChange.conflict(
+                      ("The replica of %s on %s has nowhere to go: no other node answers, has disk"
+                              + " space and is not in that group yet. Start another node first.")
+                          .formatted(group.getName(), name)));
+      arriving.merge(target.getId(), size, Long::sum);
+      targets.add(target.getName());
+    }
+    if (draining) {
+      return new Decision(change, name + " is being removed already.", 0, bytes, List.of());
+    }
+    change.requireNoWrites(StateKeys.SPECS);
+    change.put(node.toBuilder().setState(NodeState.NODE_STATE_DRAINING).build());
+    String summary =
+        targets.isEmpty()
+            ? "Remove %s, which has no replica.".formatted(name)
+            : "Remove %s; its replicas go to %s.".formatted(name, String.join(", ", targets));
+    return new Decision(change, summary, 0, bytes, List.copyOf(targets));
+  }
+
+  /** Ends the draining of a node. Replicas that have left stay where they are. */
+  Decision resume(String name) {
+    NodeSpec node = find(name);
+    if (node.getState() == NodeState.NODE_STATE_ACTIVE) {
+      return new Decision(change, name + " is active already.", 0, 0, List.of());
+    }
+    change.put(node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).build());
+    return new Decision(
+        change, "Keep %s, which was being removed.".formatted(name), 0, 0, List.of());
+  }
+
+  private void checkMajority(GroupLayout group, NodeReports reports) {
+    List<Member> voters = state.members(group.getId()).stream().filter(Member::getVoter).toList();
+    long answering = voters.stream().filter(voter -> reports.answers(voter.getNode())).count();
+    if (answering <= voters.size() / 2 && reports.leaderOf(group.getId()).isEmpty()) {
+      throw RefusedChange.conflict(
+          "The members of %s would change, but only %s of its %s voters answer."
+              .formatted(group.getName(), answering, voters.size()));
+    }
+  }
+
+  private NodeSpec find(String name) {
+    Names.check(name);
+    return state
+        .nodeNamed(name)
+        .orElseThrow(() ->
+            RefusedChange.notFound("There is no node %s. See: flotilla nodes".formatted(name)));
+  }
+}

@@ -1,0 +1,202 @@
+package dev.flotilla.control.operations;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.placement.NodeChoice;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.Resharding;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups and nodes of a cluster, and how far they are from the wanted state. The API serves
+ * these records as they are, so their names are fields of it.
+ */
+public record Overview(
+    int level, long epoch, List<Group> groups, List<Node> nodes, Progress progress) {
+
+  /**
+   * @param state {@code founding}, {@code active} or {@code draining}
+   * @param wantedSlots what it owns once all moves are done
+   * @param leader null = unknown
+   */
+  public record Group(
+      int id,
+      String name,
+      String kind,
+      String state,
+      int weight,
+      int slots,
+      int wantedSlots,
+      long keys,
+      long bytes,
+      List<String> nodes,
+      @Nullable String leader) {}
+
+  /**
+   * @param state {@code active} or {@code draining}
+   * @param groups those that it has a replica of
+   */
+  public record Node(
+      int id,
+      String name,
+      String address,
+      String zone,
+      String state,
+      boolean answers,
+      List<String> groups,
+      int leaders,
+      long diskFreeBytes) {}
+
+  /**
+   * @param done whether the cluster is as it is wanted
+   * @param slotsTotal that had to move after the last change
+   * @param bytesLeft an estimate
+   * @param secondsLeft an estimate
+   * @param steps what runs or waits apart from moves of slots, each in a few words
+   */
+  public record Progress(
+      boolean done,
+      int slotsTotal,
+      int slotsLeft,
+      long bytesLeft,
+      long secondsLeft,
+      List<RunningMove> moves,
+      List<String> steps) {}
+
+  /**
+   * @param trouble why it waits, or why its last attempt failed; empty = neither
+   */
+  public record RunningMove(
+      String source, String target, int slots, String phase, String trouble) {}
+
+  /**
+   * @param nowMillis on the wall clock
+   */
+  public static Overview of(ClusterState state, NodeReports reports, long nowMillis) {
+    return new Overview(
+        state.level(),
+        state.slots().epoch(),
+        state.groups().values().stream().map(group -> group(state, reports, group)).toList(),
+        state.addresses().keySet().stream().map(node -> node(state, reports, node)).toList(),
+        progress(state, reports, nowMillis));
+  }
+
+  private static Group group(ClusterState state, NodeReports reports, GroupLayout group) {
+    int id = group.getId();
+    GroupSpec spec = state.specs().get(id);
+    ReplicaStatus newest = reports.newestOf(id).orElse(ReplicaStatus.getDefaultInstance());
+    return new Group(
+        id,
+        group.getName(),
+        group.getKind() == GroupKind.GROUP_KIND_MVCC ? "mvcc" : "kv",
+        spec == null ? "active" : Names.of(spec.getState()),
+        spec == null ? 0 : spec.getWeight(),
+        state.slots().slotCount(id),
+        state.finalSlots().slotCount(id),
+        newest.getKeys(),
+        newest.getStateBytes(),
+        state.members(id).stream().map(member -> Names.ofNode(state, member.getNode())).toList(),
+        reports.leaderOf(id).map(leader -> Names.ofNode(state, leader.getLeader())).orElse(null));
+  }
+
+  private static Node node(ClusterState state, NodeReports reports, int id) {
+    NodeSpec spec = state.nodes().get(id);
+    NodeStatus status = reports.of(id).orElse(NodeStatus.getDefaultInstance());
+    return new Node(
+        id,
+        spec == null && reports.answers(id) ? status.getName() : Names.ofNode(state, id),
+        spec == null ? state.addresses().getOrDefault(id, "") : spec.getAddress(),
+        spec == null ? "" : spec.getZone(),
+        spec == null ? "active" : Names.of(spec.getState()),
+        reports.answers(id),
+        state.groups().values().stream()
+            .filter(group -> NodeChoice.nodesOf(state, group.getId()).contains(id))
+            .map(GroupLayout::getName)
+            .toList(),
+        (int)
+            status.getReplicasList().stream().filter(r -> r.getRole() == Role.ROLE_LEADER).count(),
+        status.getDiskUsableBytes());
+  }
+
+  private static Progress progress(ClusterState state, NodeReports reports, long nowMillis) {
+    Transfers left = Transfers.between(state.slots(), state.finalSlots(), reports);
+    Resharding last = state.resharding().orElse(Resharding.getDefaultInstance());
+    int total = Math.max(last.getSlots(), left.slots());
+    int moved = total - left.slots();
+    long elapsedMillis = nowMillis - last.getStartedAtMillis();
+    long bytes = left.bytes();
+    for (GroupLayout group : state.groups().values()) {
+      for (Member member : state.members(group.getId())) {
+        NodeSpec node = state.nodes().get(member.getNode());
+        if (node != null && node.getState() == NodeState.NODE_STATE_DRAINING) {
+          bytes += reports.bytesOf(group.getId());
+        }
+      }
+    }
+    long seconds =
+        moved > 0 && left.slots() > 0 && elapsedMillis > 0
+            ? Math.ceilDiv(elapsedMillis * left.slots(), moved * 1_000L)
+            : Transfers.guessSeconds(left.slots(), bytes);
+    List<RunningMove> moves =
+        state.moves().values().stream().map(move -> move(state, move)).toList();
+    List<String> steps = steps(state, reports);
+    boolean done = left.slots() == 0 && moves.isEmpty() && steps.isEmpty();
+    return new Progress(done, total, left.slots(), bytes, seconds, moves, steps);
+  }
+
+  private static RunningMove move(ClusterState state, Move move) {
+    return new RunningMove(
+        Names.ofGroup(state, move.getSource()),
+        Names.ofGroup(state, move.getTarget()),
+        move.getSlotsCount(),
+        "",
+        "");
+  }
+
+  private static List<String> steps(ClusterState state, NodeReports reports) {
+    List<String> steps = new ArrayList<>();
+    for (GroupSpec spec : state.specs().values()) {
+      if (spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
+        String silent =
+            spec.getFoundersList().stream()
+                .filter(founder ->
+                    reports
+                        .of(founder.getNode())
+                        .filter(status -> status.getIncarnation() == founder.getIncarnation())
+                        .isEmpty())
+                .map(founder -> Names.ofNode(state, founder.getNode()))
+                .collect(Collectors.joining(", "));
+        steps.add("founding " + spec.getName() + (silent.isEmpty() ? "" : ": waits for " + silent));
+      } else if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {
+        steps.add("removing " + spec.getName());
+      }
+      if (spec.hasReplicaMove()) {
+        steps.add(
+            "moving the replica of %s from %s to %s"
+                .formatted(
+                    spec.getName(),
+                    Names.ofNode(state, spec.getReplicaMove().getFrom()),
+                    Names.ofNode(state, spec.getReplicaMove().getTo())));
+      }
+    }
+    for (NodeSpec node : state.nodes().values()) {
+      if (node.getState() == NodeState.NODE_STATE_DRAINING) {
+        steps.add("removing " + node.getName());
+      }
+    }
+    return steps;
+  }
+}

@@ -1,0 +1,126 @@
+package dev.flotilla.control.driver;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.control.FakeCluster;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.proto.control.v1.GroupState;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class DriverTest {
+  private static final ChangeOptions NOW = ChangeOptions.DEFAULT;
+  private static final Duration A_WHILE = Duration.ofSeconds(10);
+
+  /** Slots are moved by the test. */
+  private static final GroupCalls SILENT_GROUPS =
+      new GroupCalls() {
+        @Override
+        public CompletableFuture<ByteString> command(int group, ByteString command, long nanos) {
+          return new CompletableFuture<>();
+        }
+
+        @Override
+        public CompletableFuture<ByteString> query(int group, ByteString query, long nanos) {
+          return new CompletableFuture<>();
+        }
+      };
+
+  private final FakeCluster cluster = new FakeCluster(2, 6);
+
+  private Driver drive() {
+    Driver driver =
+        new Driver(cluster, SILENT_GROUPS, cluster, cluster.environment(), cluster.executor());
+    cluster.followers.add(driver::update);
+    driver.update(cluster.state);
+    return driver;
+  }
+
+  private void addKeyspace() {
+    cluster.operations.addGroup(new NewGroup("events", "mvcc", 0, List.of()), NOW).join();
+  }
+
+  private GroupState stateOf(String group) {
+    return cluster.state.groupNamed(group).orElseThrow().getState();
+  }
+
+  @Test
+  void aGroupIsActiveOnceAllItsFoundersHaveElectedALeader() {
+    addKeyspace();
+    cluster.down.add(4);
+    drive();
+    cluster.pass(A_WHILE);
+    assertThat(cluster.operations.overview().join().progress().steps())
+        .containsExactly("founding events: waits for n4");
+    cluster.down.clear();
+    cluster.pass(A_WHILE);
+    assertThat(stateOf("events")).isEqualTo(GroupState.GROUP_STATE_ACTIVE);
+  }
+
+  @Test
+  void aClosedDriverDoesNothing() {
+    addKeyspace();
+    drive().close();
+    cluster.pass(A_WHILE);
+    assertThat(stateOf("events")).isEqualTo(GroupState.GROUP_STATE_FOUNDING);
+  }
+
+  @Test
+  void aDrainedGroupLingersForWatchesAndIsThenRemoved() {
+    cluster.operations.removeGroup("g2", false, NOW).join();
+    cluster.finishMoves();
+    drive();
+    cluster.pass(Duration.ofNanos(GroupLifecycle.LINGER_NANOS / 2));
+    assertThat(stateOf("g2")).isEqualTo(GroupState.GROUP_STATE_DRAINING);
+    cluster.pass(A_WHILE);
+    assertThat(cluster.state.groupNamed("g2")).isEmpty();
+    assertThat(cluster.state.groups()).containsOnlyKeys(1, FakeCluster.META);
+  }
+
+  @Test
+  void aGroupWithSlotsIsNotRemoved() {
+    cluster.operations.removeGroup("g2", false, NOW).join();
+    drive();
+    cluster.pass(A_WHILE);
+    assertThat(stateOf("g2")).isEqualTo(GroupState.GROUP_STATE_DRAINING);
+  }
+
+  @Test
+  void aGroupThatIsKeptAtTheLastMomentStays() {
+    cluster.operations.removeGroup("g2", false, NOW).join();
+    cluster.finishMoves();
+    cluster.beforeCommit = () -> cluster.operations.addGroup(NewGroup.named("g2"), NOW).join();
+    drive();
+    cluster.pass(A_WHILE);
+    assertThat(stateOf("g2")).isEqualTo(GroupState.GROUP_STATE_ACTIVE);
+  }
+
+  @Test
+  void twoDriversDrainANodeOnceAndRemoveIt() {
+    drive();
+    drive();
+    cluster.operations.removeNode("n1", NOW).join();
+    cluster.pass(A_WHILE);
+    assertThat(cluster.nodesOf("g1")).containsExactly(2, 3, 4);
+    assertThat(cluster.nodesOf("meta")).containsExactly(2, 3, 5);
+    assertThat(cluster.state.nodeNamed("n1")).isEmpty();
+    assertThat(cluster.operations.overview().join().progress().done()).isTrue();
+  }
+
+  @Test
+  void aReplicaWhoseTargetDiesGoesElsewhere() {
+    cluster.operations.removeNode("n4", NOW).join();
+    cluster.beforeCommit = () -> cluster.down.add(1);
+    drive();
+    cluster.pass(A_WHILE);
+    assertThat(cluster.state.specs().get(2).getReplicaMove().getTo()).isEqualTo(1);
+    assertThat(cluster.memberChanges).isEmpty();
+    cluster.pass(Duration.ofNanos(ReplicaMoves.SILENT_TARGET_NANOS));
+    assertThat(cluster.nodesOf("g2")).containsExactly(2, 5, 6);
+    assertThat(cluster.state.nodeNamed("n4")).isEmpty();
+  }
+}
