@@ -19,25 +19,15 @@
       <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-control</artifactId>
     </dependency>
-    <!-- Spring Boot's Netty server binds the port and parses HTTP. The excluded parts serve HTTP/3,
-         proxies and name resolution, which a server for HTTP/1 does not use. -->
+    <!-- Spring Boot runs the web application, on the balancer's own connections. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-reactor-netty</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>netty-codec-http3</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>netty-codec-native-quic</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>netty-resolver-dns-native-macos</artifactId>
-        </exclusion>
-      </exclusions>
+      <artifactId>spring-boot-web-server</artifactId>
+    </dependency>
+    <!-- WebFlux has the controllers, router functions, filters and static resources. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-webflux</artifactId>
     </dependency>
     <!-- Nimbus parses JSON Web Tokens and their keys, and checks signatures. -->
     <dependency>

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.gate.AuditTrail;

@@ -1,18 +1,20 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.balancer.web.WebServices;
+import dev.flotilla.balancer.web.BalancerWeb;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ExecutorService;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
 import dev.flotilla.balancer.access.JwtKeys;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.access.JwtVerifier;
-import dev.flotilla.balancer.api.BalancerApi;
-import dev.flotilla.balancer.api.OperatorServices;
+import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.server.EtcdServer;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.TrafficMeter;
@@ -55,6 +57,9 @@ public final class BalancerServer implements AutoCloseable {
 
   /** Shorter than the three seconds after which the dashboard marks its data as stale. */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final Duration READY_CHECK = Duration.ofSeconds(2);
+  private static final int MAX_READY_CHECKS = 15;
 
   private final WebServer web;
   private final Deque<Runnable> closers;
@@ -137,22 +142,23 @@ public final class BalancerServer implements AutoCloseable {
             access(options, router, environment, closers), jwt(options.jwt(), closers));
     Gate gate = new Gate(router, options.limits(), access, audit, registry);
     KeyFeeds feeds = new KeyFeeds(router, cluster.groups(), environment, network.nextLoop());
-    Routes routes =
-        BalancerApi.routes(
-            router,
-            cluster.clusterId(),
-            gate,
-            registry,
-            feeds,
-            new OperatorServices(
-                admin,
-                monitor(admin),
-                watch,
-                options.localNodes(),
-                options.version(),
-                options.grafana(),
-                options.http().isInsecure()));
-    WebServer web = WebServer.start(options.http(), routes, gate, network, registry);
+    OperatorServices operator =
+        new OperatorServices(
+            admin,
+            monitor(admin),
+            watch,
+            options.localNodes(),
+            options.version(),
+            options.grafana(),
+            options.http().isInsecure());
+    ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("web").factory());
+    closers.push(threads::shutdownNow); // interrupts requests that still wait
+    BalancerWeb application =
+        new BalancerWeb(new WebServices(router, gate, feeds, operator, registry), threads);
+    closers.push(application::close);
+    WebServer web =
+        WebServer.start(options.http(), application.routes(), application, gate, network, registry);
     closers.push(web::close);
     for (EtcdOptions etcd : options.etcd()) {
       EtcdServices services =
@@ -174,6 +180,7 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(watch::close);
     closers.push(feeds::close);
     watch.start();
+    startWhenReady(application, router, timer, MAX_READY_CHECKS);
     log.info(
         "balancer of cluster {} listens on {}:{}, {} groups, ring epoch {}",
         cluster.clusterId(),
@@ -182,6 +189,24 @@ public final class BalancerServer implements AutoCloseable {
         cluster.groups().size(),
         cluster.slots().epoch());
     return new BalancerServer(web, closers);
+  }
+
+  /**
+   * Starts Spring's context a little after every group has a leader, unless a request has started
+   * it. Earlier it would take the processor from nodes that start on the same machine.
+   */
+  private static void startWhenReady(
+      BalancerWeb application, Router router, ThreadTimer timer, int checksLeft) {
+    boolean ready = router.groups().stream().allMatch(g -> g.isMeta() || g.leader() != null);
+    timer.after(
+        READY_CHECK.toNanos(),
+        () -> {
+          if (ready || checksLeft == 0) {
+            var _ = application.start();
+          } else {
+            startWhenReady(application, router, timer, checksLeft - 1);
+          }
+        });
   }
 
   private static AccessSource access(

@@ -2,6 +2,7 @@ package dev.flotilla.balancer;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -51,5 +52,21 @@ final class BalancerArchitectureTest {
         .dependOnClassesThat()
         .haveNameMatching("java\\.util\\.concurrent\\.(Executor.*|.*Executor|ForkJoin.*)")
         .check(CLASSES);
+  }
+
+  @Test
+  void onlyTheWebAndTheOperatorsControllersKnowSpring() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("..balancer.web..", "..balancer.operator..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("org.springframework..", "reactor..")
+        .check(CLASSES);
+  }
+
+  @Test
+  void packagesHaveNoCycles() {
+    slices().matching("dev.flotilla.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 }

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.chaos;
 
-import dev.flotilla.balancer.LocalNodes;
-import dev.flotilla.balancer.LocalNodes.RefusedException;
+import dev.flotilla.balancer.operator.LocalNodes;
+import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.cluster.FlotillaProcess;
 import dev.flotilla.launcher.cluster.Inbox;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.balancer.LocalNodes;
+import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.balancer.LocalNodes.Action;
-import dev.flotilla.balancer.LocalNodes.RefusedException;
+import dev.flotilla.balancer.operator.LocalNodes.Action;
+import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.admin.ClusterTable;

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import java.util.concurrent.ConcurrentHashMap;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -12,7 +13,6 @@ import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class KvCalls {
   final KvService service;
   final Gate gate;
-  private final Map<Integer, String> groupNames = new HashMap<>();
+
+  /** Filled on demand. Ids are never reused, so no entry becomes wrong. */
+  private final Map<Integer, String> groupNames = new ConcurrentHashMap<>();
 
   /**
    * @param service for the placement of keys only; operations pass the gate
@@ -30,7 +32,6 @@ public final class KvCalls {
   public KvCalls(KvService service, Gate gate) {
     this.service = service;
     this.gate = gate;
-    service.groups().forEach(group -> groupNames.put(group.id(), group.name()));
   }
 
   /**
@@ -68,7 +69,7 @@ public final class KvCalls {
    *
    * @throws HttpProblem when the server shuts down first; the outcome is then unknown
    */
-  static <T> T await(CompletableFuture<T> future) {
+  public static <T> T await(CompletableFuture<T> future) {
     try {
       return future.get();
     } catch (InterruptedException e) {
@@ -82,14 +83,17 @@ public final class KvCalls {
   /**
    * @throws HttpProblem when the operation would be refused whatever the state of its key
    */
-  void check(KvRequest request) {
+  public void check(KvRequest request) {
     KvAnswer.Failed refused = gate.check(request);
     if (refused != null) {
       throw problem(refused);
     }
   }
 
-  String groupName(int group) {
+  public String groupName(int group) {
+    if (group != 0 && !groupNames.containsKey(group)) {
+      service.groups().forEach(view -> groupNames.put(view.id(), view.name()));
+    }
     return groupNames.getOrDefault(group, ResponseMeta.NO_GROUP);
   }
 
@@ -103,7 +107,7 @@ public final class KvCalls {
     return null;
   }
 
-  static String nodeName(int node) {
+  public static String nodeName(int node) {
     return "n" + node;
   }
 

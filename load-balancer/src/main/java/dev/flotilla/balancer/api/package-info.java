@@ -1,5 +1,5 @@
 /**
- * The balancer's HTTP API. Each class translates one part of it into operations on the database;
+ * The HTTP API for data. Each class translates one part of it into operations on the database;
  * {@link dev.flotilla.balancer.api.BalancerApi} lists them.
  */
 @NullMarked

@@ -1,6 +1,8 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.Caller;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
 import dev.flotilla.net.Network;
@@ -40,8 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One HTTP/1.1 connection. It receives a request, answers it, and only then reads the next one.
- * Everything runs on the connection's event loop, except handlers that block.
+ * One HTTP/1.1 connection. It receives a request, answers it, and only then reads the next one. A
+ * request goes to one of the port's routes or to its {@link WebApplication}. Everything runs on the
+ * connection's event loop, except handlers that block.
  *
  * <p>Slow senders and readers are disconnected: after a grace period a request must arrive, and a
  * response must be read, at {@link #MIN_BYTES_PER_SECOND} on average.
@@ -68,7 +71,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Waits for a request. */
     IDLE,
     RECEIVING,
-    /** Waits for the handler, which has a timeout of its own. */
+    /** Waits for the handler or the application, which have timeouts of their own. */
     HANDLING,
     WRITING,
     /** Reads the rest of a refused request. */
@@ -83,6 +86,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private long deadlineNanos;
   private Route route;
   private @Nullable WebRequest request;
+
+  /** Completed when the application's request has been received; null = none waits for that. */
+  private @Nullable CompletableFuture<WebRequest> awaited;
 
   /** Null when no response is streamed. */
   private @Nullable ChunkedBody streamed;
@@ -193,6 +199,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     http10 = next.protocolVersion().equals(HttpVersion.HTTP_1_0);
     keepAlive = HttpUtil.isKeepAlive(next);
     route = port.routes.unknown();
+    IncomingRequest incoming;
     try {
       checkDecoded(next.decoderResult());
       String uri = originForm(next.uri());
@@ -202,27 +209,56 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       route = port.routes.find(next.method().name(), path);
       port.site.check(next);
       CertificateCheck.check(channel, path, port.gate.access().rules().isOpen());
-      boolean expectsContinue = HttpUtil.is100ContinueExpected(next);
-      if (!expectsContinue && next.headers().contains(HttpHeaderNames.EXPECT)) {
+      if (next.headers().contains(HttpHeaderNames.EXPECT)
+          && !HttpUtil.is100ContinueExpected(next)) {
         throw HttpProblem.refused(417, "BAD_REQUEST", "only 100-continue can be expected");
       }
-      Permit permit = port.gate.uncounted(callers.of(next.headers(), route.level(), path));
-      // Stored first, so that the request is released if it is refused.
-      request = new WebRequest(this, next, path, query, route, permit);
-      request.admit();
-      if (expectsContinue) {
-        channel.writeAndFlush(
-            new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
-      }
+      incoming = new IncomingRequest(this, next, path, query);
     } catch (HttpProblem e) {
       refuse(e);
       return;
     }
-    if (message instanceof HttpContent whole) {
-      receiveBody(whole);
+    WebApplication application = port.application;
+    if (application != null && application.serves(incoming.path())) {
+      state = State.HANDLING;
+      answerWith(() -> application.handle(incoming));
     } else {
-      read();
+      admit(incoming, route);
     }
+  }
+
+  /** Passes the gate, and begins to read the body. */
+  private void admit(IncomingRequest incoming, RequestPolicy policy) {
+    try {
+      Caller caller = callers.of(incoming.head().headers(), policy.level(), incoming.path());
+      // Stored first, so that the request is released if it is refused.
+      request = new WebRequest(this, incoming, policy, port.gate.uncounted(caller));
+      request.admit();
+    } catch (HttpProblem e) {
+      refuse(e);
+      return;
+    }
+    if (HttpUtil.is100ContinueExpected(incoming.head())) {
+      channel.writeAndFlush(
+          new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+    }
+    read();
+  }
+
+  CompletableFuture<WebRequest> admitForApplication(
+      IncomingRequest incoming, RequestPolicy policy) {
+    CompletableFuture<WebRequest> complete = new CompletableFuture<>();
+    onLoop(() -> {
+      if (!channel.isActive()) {
+        complete.completeExceptionally(HttpProblem.badRequest("the caller has disconnected"));
+        return;
+      }
+      awaited = complete;
+      state = State.RECEIVING;
+      deadlineNanos = now() + GRACE_NANOS;
+      admit(incoming, policy);
+    });
+    return complete;
   }
 
   /**
@@ -318,16 +354,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void handle(WebRequest complete) {
+    CompletableFuture<WebRequest> waiting = awaited;
+    if (waiting != null) {
+      awaited = null;
+      waiting.complete(complete);
+      return;
+    }
     switch (route.handler()) {
-      case Handler.Async async -> {
-        try {
-          async
-              .handle(complete)
-              .whenComplete((response, failure) -> onLoop(() -> answer(response, failure)));
-        } catch (RuntimeException e) {
-          answer(null, e);
-        }
-      }
+      case Handler.Async async -> answerWith(() -> async.handle(complete));
       case Handler.Blocking blocking ->
           onThread(() -> {
             try {
@@ -337,6 +371,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
               onLoop(() -> answer(null, e));
             }
           });
+    }
+  }
+
+  private void answerWith(Supplier<CompletableFuture<WebResponse>> handler) {
+    try {
+      handler.get().whenComplete((response, failure) -> onLoop(() -> answer(response, failure)));
+    } catch (RuntimeException e) {
+      answer(null, e);
     }
   }
 
@@ -357,7 +399,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void onLoop(Runnable action) {
+  void onLoop(Runnable action) {
     if (!Network.execute(channel.eventLoop(), action)) {
       log.debug("a response came after the network was closed");
     }
@@ -375,7 +417,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // ---- responding ----
 
   private void refuse(HttpProblem problem) {
-    respond(route.errors().apply(problem));
+    CompletableFuture<WebRequest> waiting = awaited;
+    if (waiting == null) {
+      respond(route.errors().apply(problem));
+    } else {
+      awaited = null;
+      state = State.HANDLING;
+      waiting.completeExceptionally(problem); // the application responds
+    }
   }
 
   private void respond(WebResponse response) {

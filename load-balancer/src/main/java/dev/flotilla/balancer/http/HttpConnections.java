@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.http;
 
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import io.micrometer.core.instrument.Counter;
@@ -36,6 +37,10 @@ public final class HttpConnections implements AutoCloseable {
   };
 
   final Routes routes;
+
+  /** Null = the routes answer everything. */
+  final @Nullable WebApplication application;
+
   final SiteCheck site;
   final Gate gate;
 
@@ -52,21 +57,22 @@ public final class HttpConnections implements AutoCloseable {
   private final Map<String, Integer> addresses = new ConcurrentHashMap<>();
 
   public HttpConnections(HttpOptions options, Routes routes, Gate gate, MeterRegistry registry) {
-    this(
-        options,
-        routes,
-        gate,
-        registry,
-        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http").factory()));
+    this(options, routes, null, gate, registry, newThreads());
+  }
+
+  static ExecutorService newThreads() {
+    return Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http").factory());
   }
 
   HttpConnections(
       HttpOptions options,
       Routes routes,
+      @Nullable WebApplication application,
       Gate gate,
       MeterRegistry registry,
       ExecutorService threads) {
     this.routes = routes;
+    this.application = application;
     this.site = new SiteCheck(options.hostNames());
     this.gate = gate;
     this.threads = threads;
@@ -100,8 +106,11 @@ public final class HttpConnections implements AutoCloseable {
     return closing;
   }
 
-  /** Answers the requests of a new connection, whose pipeline decodes HTTP. */
-  void serve(Channel channel) {
+  /** Answers the requests of a new connection. */
+  void serve(Channel channel, int maxLineBytes) {
+    channel.config().setAutoRead(false);
+    // A caller may half-close after the request, as nc does, and still read the response.
+    channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     String address = name(channel);
     if (connections.size() >= MAX_CONNECTIONS || closing || !admitAddress(channel, address)) {
       channel.close();
@@ -111,6 +120,10 @@ public final class HttpConnections implements AutoCloseable {
     channel
         .pipeline()
         .addLast(
+            new HttpServerCodec(
+                new HttpDecoderConfig()
+                    .setMaxInitialLineLength(maxLineBytes)
+                    .setMaxHeaderSize(MAX_HEADER_BYTES)),
             new HttpConnection(this, new RequestCallers(gate, proxies, address, channel), channel));
   }
 
@@ -129,18 +142,9 @@ public final class HttpConnections implements AutoCloseable {
    * the pipeline passes on the first byte.
    */
   public void adopt(Channel channel) {
-    channel.config().setAutoRead(false);
     // With the system's default, detecting a dead peer of an idle stream takes two hours.
     channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
-    channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-    channel
-        .pipeline()
-        .addLast(
-            new HttpServerCodec(
-                new HttpDecoderConfig()
-                    .setMaxInitialLineLength(MAX_LINE_BYTES)
-                    .setMaxHeaderSize(MAX_HEADER_BYTES)));
-    serve(channel);
+    serve(channel, MAX_LINE_BYTES);
     HttpConnection connection = channel.pipeline().get(HttpConnection.class);
     if (connection != null) {
       connection.begin();

@@ -50,6 +50,14 @@ public final class HttpProblem extends RuntimeException {
     return refused(404, "NOT_FOUND", detail);
   }
 
+  public static HttpProblem noSuchPath() {
+    return refused(404, "NO_SUCH_PATH", "nothing is served here");
+  }
+
+  public static HttpProblem methodNotAllowed(String method) {
+    return refused(405, "METHOD_NOT_ALLOWED", "this path does not take " + method);
+  }
+
   public static HttpProblem conflict(String detail) {
     return refused(409, "CONFLICT", detail);
   }

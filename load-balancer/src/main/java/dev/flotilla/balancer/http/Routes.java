@@ -36,7 +36,7 @@ public final class Routes {
     this.errors = errors;
     this.unknown =
         none(_ -> {
-          throw HttpProblem.refused(404, "NO_SUCH_PATH", "nothing is served here");
+          throw HttpProblem.noSuchPath();
         });
     this.all = List.copyOf(routes);
     for (Route route : all) {
@@ -52,6 +52,11 @@ public final class Routes {
 
   public List<Route> all() {
     return all;
+  }
+
+  /** Whether any method is served at this path. */
+  public boolean has(String path) {
+    return methods(path) != null;
   }
 
   /** Never fails: unknown paths and methods have routes that return an error. */
@@ -105,9 +110,7 @@ public final class Routes {
     return none(_ ->
         (method.equals("OPTIONS")
                 ? new WebResponse(204)
-                : errors.apply(
-                    HttpProblem.refused(
-                        405, "METHOD_NOT_ALLOWED", "this path does not take " + method)))
+                : errors.apply(HttpProblem.methodNotAllowed(method)))
             .header("Allow", allowed));
   }
 
@@ -115,11 +118,6 @@ public final class Routes {
    * A handler for one method and path.
    *
    * @param path ends in {@code /{name}} if any text may follow, including slashes
-   * @param maxBodyBytes a larger body is refused with 413
-   * @param admitted whether the request counts as an operation; operators' routes count as queries,
-   *     so that they work under overload
-   * @param level that a caller needs. With {@link Level#USER}, key permissions are checked per
-   *     operation
    * @param errors converts a failure into a response
    */
   public record Route(
@@ -129,7 +127,8 @@ public final class Routes {
       boolean admitted,
       Level level,
       Handler handler,
-      Function<HttpProblem, WebResponse> errors) {
+      Function<HttpProblem, WebResponse> errors)
+      implements RequestPolicy {
 
     /** A route that reads or changes data. */
     public static Route data(String method, String path, int maxBodyBytes, Handler.Async handler) {
@@ -142,16 +141,9 @@ public final class Routes {
       return new Route(method, path, maxBodyBytes, true, Level.USER, handler, WebResponse::problem);
     }
 
-    /** A route for operators, served under overload too. */
-    public static Route operator(
-        String method, String path, int maxBodyBytes, Handler.Blocking handler) {
-      return new Route(
-          method, path, maxBodyBytes, false, Level.OPERATE, handler, WebResponse::problem);
-    }
-
     /** A page for operators, served under overload too. */
     public static Route page(String path, Handler.Blocking handler) {
-      return operator("GET", path, 0, handler).withLevel(Level.OBSERVE);
+      return new Route("GET", path, 0, false, Level.OBSERVE, handler, WebResponse::problem);
     }
 
     public Route withLevel(Level needed) {

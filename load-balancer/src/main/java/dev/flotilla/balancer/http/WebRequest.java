@@ -4,7 +4,6 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.RequestKind;
-import dev.flotilla.balancer.http.Routes.Route;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -25,24 +24,19 @@ public final class WebRequest {
   private final @Nullable String query;
   private final int maxBodyBytes;
   private final int announcedBytes;
-  private final Route route;
+  private final RequestPolicy policy;
   private final Permit permit;
   private byte[] body = {};
   private int received;
 
   WebRequest(
-      HttpConnection connection,
-      HttpRequest head,
-      String path,
-      @Nullable String query,
-      Route route,
-      Permit permit) {
+      HttpConnection connection, IncomingRequest incoming, RequestPolicy policy, Permit permit) {
     this.connection = connection;
-    this.head = head;
-    this.path = path;
-    this.query = query;
-    this.maxBodyBytes = route.maxBodyBytes();
-    this.route = route;
+    this.head = incoming.head();
+    this.path = incoming.path();
+    this.query = incoming.query();
+    this.maxBodyBytes = policy.maxBodyBytes();
+    this.policy = policy;
     this.permit = permit;
     this.announcedBytes = (int) Math.min(HttpUtil.getContentLength(head, 0L), maxBodyBytes);
   }
@@ -93,7 +87,7 @@ public final class WebRequest {
    * @throws HttpProblem when too many requests are in flight, or the announced body is refused
    */
   void admit() {
-    if (route.admitted()) {
+    if (policy.admitted()) {
       countAs(RequestKind.OPERATION);
     }
     if (maxBodyBytes == 0) {
@@ -147,8 +141,8 @@ public final class WebRequest {
    * @throws HttpProblem 429
    */
   void complete() {
-    if (!route.admitted()) {
-      countAs(route.level() == Level.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
+    if (!policy.admitted()) {
+      countAs(policy.level() == Level.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);
   }

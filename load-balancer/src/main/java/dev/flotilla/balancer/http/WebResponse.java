@@ -58,7 +58,7 @@ public final class WebResponse {
 
   final int status;
   private final List<Header> headers = new ArrayList<>(4);
-  private @Nullable ResponseMeta meta;
+  private ResponseMeta meta = ResponseMeta.NONE;
   private @Nullable String contentType;
   private @Nullable ByteBuffer body;
   @Nullable ChunkedBody chunks;
@@ -181,11 +181,9 @@ public final class WebResponse {
   }
 
   private void setHeaders(HttpHeaders to) {
-    if (meta != null) {
-      to.set(GROUP, meta.group())
-          .set(TERM, Long.toString(meta.term()))
-          .set(REVISION, Long.toString(meta.revision()));
-    }
+    to.set(GROUP, meta.group())
+        .set(TERM, Long.toString(meta.term()))
+        .set(REVISION, Long.toString(meta.revision()));
     for (Header header : headers) {
       to.add(header.name(), header.value());
     }
@@ -207,7 +205,8 @@ public final class WebResponse {
   }
 
   /**
-   * The {@code X-Flotilla-} headers, which identify the group that answered.
+   * The {@code X-Flotilla-} headers, which identify the group that answered. Every response has
+   * them, so that a program can tell a balancer from any other web server.
    *
    * @param group the group's name, or {@code none}
    * @param revision of the key, 0 when absent or unknown

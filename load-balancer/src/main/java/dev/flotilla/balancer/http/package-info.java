@@ -1,7 +1,7 @@
 /**
- * The HTTP server: finds a request's {@link dev.flotilla.balancer.http.Routes.Route}, limits the
- * requests in flight, reads the body and writes the response. Routes are independent of the
- * underlying server.
+ * HTTP/1.1 on Netty: connections with their limits and timeouts, requests, responses and problem
+ * documents. A request goes to a {@link dev.flotilla.balancer.http.Routes.Route} of its port, or to
+ * the port's {@link dev.flotilla.balancer.http.WebApplication}.
  */
 @NullMarked
 package dev.flotilla.balancer.http;

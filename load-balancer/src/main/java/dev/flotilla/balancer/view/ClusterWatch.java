@@ -115,14 +115,14 @@ public final class ClusterWatch implements AutoCloseable {
     /**
      * Waits for changes. A slow watcher misses snapshots, but no event that the feed still holds.
      *
-     * @return empty when the watch was closed
+     * @return empty when the watch or this watcher was closed
      */
     public Optional<Update> next() throws InterruptedException {
       synchronized (ClusterWatch.this) {
-        while (!closed && unseen == null && feed.lastId() <= lastItem) {
+        while (isOpen() && unseen == null && feed.lastId() <= lastItem) {
           ClusterWatch.this.wait();
         }
-        if (closed) {
+        if (!isOpen()) {
           return Optional.empty();
         }
         Update update = new Update(unseen, feed.after(lastItem));
@@ -132,10 +132,15 @@ public final class ClusterWatch implements AutoCloseable {
       }
     }
 
+    private boolean isOpen() {
+      return !closed && watchers.contains(this);
+    }
+
     @Override
     public void close() {
       synchronized (ClusterWatch.this) {
         watchers.remove(this);
+        ClusterWatch.this.notifyAll();
       }
     }
   }

@@ -3,13 +3,9 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
-import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -27,7 +23,7 @@ import org.junit.jupiter.api.Test;
 final class AccessTableTest {
   private static final FakeKv KV = new FakeKv(3);
   private static final TestAccess ACCESS = new TestAccess();
-  private static final TestApi API = TestApi.guarded(KV, ACCESS);
+  private static final TestApi API = TestApi.guarded(KV, ACCESS).started();
 
   /** yes = the request was let in, whatever came of it; no = 403; log-in = 401. */
   private static final String EXPECTED =
@@ -35,7 +31,6 @@ final class AccessTableTest {
       route                  nobody reader writer editor observer operator admin
       GET /                  yes    yes    yes    yes    yes      yes      yes
       GET /ui/{asset}        yes    yes    yes    yes    yes      yes      yes
-      GET /ui/vendor/{asset} yes    yes    yes    yes    yes      yes      yes
       GET /openapi.yaml      yes    yes    yes    yes    yes      yes      yes
       GET /livez             yes    yes    yes    yes    yes      yes      yes
       GET /readyz            yes    yes    yes    yes    yes      yes      yes
@@ -83,7 +78,7 @@ final class AccessTableTest {
     List<String> expected = EXPECTED.lines().map(line -> line.replaceAll(" +", " ")).toList();
     String[] callers = expected.getFirst().split(" ");
     List<String> found = new ArrayList<>();
-    for (String route : served()) {
+    for (String route : API.web.endpoints()) {
       StringBuilder line = new StringBuilder(route);
       for (int i = 1; i < callers.length; i++) {
         line.append(' ').append(answer(route, callers[i]));
@@ -91,20 +86,6 @@ final class AccessTableTest {
       found.add(line.toString());
     }
     assertThat(found).containsExactlyInAnyOrderElementsOf(expected.subList(1, expected.size()));
-  }
-
-  private static List<String> served() {
-    return BalancerApi.routes(
-            KV,
-            "test",
-            TestGates.open(KV, TestApi.LIMITS, new SimpleMeterRegistry()),
-            new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
-            TestApi.feeds(KV),
-            API.operator.services())
-        .all()
-        .stream()
-        .map(route -> route.method() + " " + route.path())
-        .toList();
   }
 
   private static String answer(String route, String caller) {

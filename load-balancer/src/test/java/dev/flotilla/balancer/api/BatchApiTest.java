@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 final class BatchApiTest {
   private static final FakeKv KV = new FakeKv(1);
-  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS).started();
 
   @BeforeEach
   void forget() {

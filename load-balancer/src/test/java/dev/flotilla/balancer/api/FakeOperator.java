@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.LocalNodes;
+import dev.flotilla.balancer.operator.OperatorServices;
+import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.Traffic;
 import dev.flotilla.control.cluster.ClusterAdmin;

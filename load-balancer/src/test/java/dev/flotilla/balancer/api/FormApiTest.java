@@ -3,7 +3,6 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
@@ -271,16 +270,14 @@ final class FormApiTest {
   void waitingCallersAreReleasedWhenTheServerCloses() throws Exception {
     FakeKv slow = new FakeKv(1);
     slow.hold();
-    WebServer server =
-        TestApi.start(
-            slow, TestApi.LIMITS, new FakeOperator(slow).services(), Duration.ofMillis(50));
-    try (Socket caller = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+    try (TestApi api = TestApi.draining(slow, Duration.ofMillis(50));
+        Socket caller = new Socket(InetAddress.getLoopbackAddress(), api.server.port())) {
       String body = "key=k&request=SET%7Ck%7Cv";
       String request =
           "POST /request HTTP/1.1\r\nHost: x\r\nContent-Length: " + body.length() + "\r\n\r\n";
       caller.getOutputStream().write((request + body).getBytes(StandardCharsets.US_ASCII));
       Awaitility.await().until(() -> slow.seen.size() == 1);
-      server.close();
+      api.server.close();
       caller.setSoTimeout(10_000);
       assertThat(caller.getInputStream().read()).isEqualTo(-1);
     }

@@ -2,10 +2,19 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.http.IncomingRequest;
+import dev.flotilla.balancer.http.WebApplication;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.junit.jupiter.api.BeforeAll;
+import dev.flotilla.balancer.web.WebServices;
+import dev.flotilla.balancer.web.BalancerWeb;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.TestGates;
-import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.ScanCursor;
@@ -30,16 +39,23 @@ final class HttpFuzzTest {
   private static final PrometheusMeterRegistry METERS =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private static final Gate GATE = TestGates.open(KV, TestApi.LIMITS, METERS);
-  private static final Routes ROUTES =
-      BalancerApi.routes(KV, "test", GATE, METERS, TestApi.feeds(KV), OPERATOR.services());
+  private static final BalancerWeb WEB =
+      new BalancerWeb(
+          new WebServices(KV, GATE, TestApi.feeds(KV), OPERATOR.services(), METERS), Runnable::run);
 
   private static final Pattern STATUS = Pattern.compile("^HTTP/1\\.1 (\\d{3}) ");
   private static final Pattern TERM =
       Pattern.compile("\r\nX-Flotilla-Term: 7\r\n", Pattern.CASE_INSENSITIVE);
   private static final String JSON = "Content-Type: application/json\n\n";
 
+  @BeforeAll
+  static void start() {
+    WEB.start().join();
+  }
+
   @AfterAll
   static void close() {
+    WEB.close();
     OPERATOR.close();
   }
 
@@ -71,7 +87,7 @@ final class HttpFuzzTest {
             "POST /api/health\n\n",
             "GET /api/locate?key=a\n\n",
             "GET /api/ring\n\n",
-            "GET /ui/app.js\nIf-None-Match: \"x\"\nAccept-Encoding: gzip\n\n",
+            "GET /ui/kv.js\nIf-None-Match: \"x\"\nAccept-Encoding: gzip\n\n",
             "OPTIONS /v1/kv/a\n\n",
             // Half of the last character would be shown.
             "GET /v1/kv?" + "a".repeat(39) + "%F0%9F%98%80=1\n\n",
@@ -119,11 +135,13 @@ final class HttpFuzzTest {
   /** Sends the input in two parts, and lets time pass until the connection is closed. */
   private static String answers(byte[] input) {
     KV.reset();
-    try (TestConnection connection = new TestConnection(ROUTES, GATE)) {
+    OnTestThread application = new OnTestThread();
+    try (TestConnection connection = new TestConnection(WEB.routes(), application, GATE)) {
       int half = input.length / 2;
       connection.send(Arrays.copyOf(input, half));
       connection.send(Arrays.copyOfRange(input, half, input.length));
       connection.endInput();
+      application.deliverAnswers();
       for (int second = 0; second < 30 && connection.isOpen(); second++) {
         connection.pass(1);
       }
@@ -131,6 +149,30 @@ final class HttpFuzzTest {
       assertThat(GATE.memoryBytes()).isZero();
       assertThat(METERS.get("flotilla_balancer_in_flight").gauge().value()).isZero();
       return connection.received();
+    }
+  }
+
+  /** Spring answers on threads of its own, and a connection without a socket allows only one. */
+  private static final class OnTestThread implements WebApplication {
+    private final Queue<Runnable> answers = new ArrayDeque<>();
+
+    @Override
+    public boolean serves(String path) {
+      return WEB.serves(path);
+    }
+
+    @Override
+    public CompletableFuture<WebResponse> handle(IncomingRequest request) {
+      CompletableFuture<WebResponse> answer = WEB.handle(request);
+      CompletableFuture<WebResponse> delivered = new CompletableFuture<>();
+      answers.add(() -> delivered.complete(answer.orTimeout(1, TimeUnit.MINUTES).join()));
+      return delivered;
+    }
+
+    void deliverAnswers() {
+      while (!answers.isEmpty()) {
+        answers.remove().run();
+      }
     }
   }
 

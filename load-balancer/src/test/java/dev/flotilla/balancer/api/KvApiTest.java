@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The REST API over a real port. */
 final class KvApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS).started();
 
   @BeforeEach
   void forget() {

@@ -2,16 +2,13 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Stream;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +29,7 @@ import org.yaml.snakeyaml.Yaml;
  */
 final class OpenApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS).started();
   private static final Set<String> METHODS = Set.of("get", "put", "post", "delete", "head");
 
   private final Set<String> happened = new TreeSet<>();
@@ -52,17 +49,9 @@ final class OpenApiTest {
   }
 
   private static Set<String> served() {
-    OperatorServices operator = API.operator.services();
-    return BalancerApi.routes(
-            KV,
-            "test",
-            TestGates.open(KV, TestApi.LIMITS, new SimpleMeterRegistry()),
-            new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
-            TestApi.feeds(KV),
-            operator)
-        .all()
-        .stream()
-        .map(route -> route.method().toLowerCase(Locale.ROOT) + " " + route.path())
+    // OpenAPI's variables cannot hold a slash, so the folder has an entry of its own.
+    return Stream.concat(API.web.endpoints().stream(), Stream.of("GET /ui/vendor/{asset}"))
+        .map(endpoint -> endpoint.toLowerCase(Locale.ROOT))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** What people see and press: the dashboard's files and its API. */
 final class OperatorApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS).started();
   private static final String[] JSON = {"Content-Type", WebResponse.JSON};
 
   @BeforeEach

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class StatusApiTest {
   private static final FakeKv KV = new FakeKv(3);
-  private static final TestApi API = new TestApi(KV, TestApi.LIMITS);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS).started();
 
   @BeforeEach
   void forget() {

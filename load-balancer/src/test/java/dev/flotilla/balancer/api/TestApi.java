@@ -1,5 +1,10 @@
 package dev.flotilla.balancer.api;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.List;
+import dev.flotilla.balancer.operator.OperatorServices;
+import dev.flotilla.balancer.web.WebServices;
+import dev.flotilla.balancer.web.BalancerWeb;
 import dev.flotilla.balancer.RequestMetrics;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
@@ -7,7 +12,6 @@ import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
-import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -36,11 +40,14 @@ final class TestApi implements AutoCloseable {
   static final GateLimits LIMITS =
       new GateLimits(4_096, 1 << 20, 8_192, 64 << 20, Duration.ofSeconds(5));
 
+  private static final Duration DRAIN = Duration.ofSeconds(2);
   private static final Network NETWORK = new Network(1);
 
   final FakeKv kv;
+  final BalancerWeb web;
   final WebServer server;
   final FakeOperator operator;
+  final List<String> audit = new CopyOnWriteArrayList<>();
   private final HttpClient client = HttpClient.newHttpClient();
 
   TestApi(FakeKv kv, GateLimits limits) {
@@ -54,37 +61,22 @@ final class TestApi implements AutoCloseable {
 
   /** One whose callers must log in. */
   static TestApi guarded(FakeKv kv, AccessSource access) {
-    return new TestApi(kv, LIMITS, true, access);
+    return new TestApi(kv, LIMITS, true, access, DRAIN);
+  }
+
+  /** One that waits this long for requests in flight when it closes. */
+  static TestApi draining(FakeKv kv, Duration drain) {
+    return new TestApi(kv, LIMITS, true, AccessSource.OPEN, drain);
   }
 
   private TestApi(FakeKv kv, GateLimits limits, boolean chaos) {
-    this(kv, limits, chaos, AccessSource.OPEN);
+    this(kv, limits, chaos, AccessSource.OPEN, DRAIN);
   }
 
-  private TestApi(FakeKv kv, GateLimits limits, boolean chaos, AccessSource access) {
+  private TestApi(
+      FakeKv kv, GateLimits limits, boolean chaos, AccessSource access, Duration drain) {
     this.kv = kv;
     this.operator = new FakeOperator(kv);
-    try {
-      server =
-          start(
-              kv,
-              limits,
-              access,
-              chaos ? operator.services() : operator.servicesWithoutChaos(),
-              Duration.ofSeconds(2));
-    } catch (IOException e) {
-      throw new AssertionError("no free port", e);
-    }
-  }
-
-  static WebServer start(FakeKv kv, GateLimits limits, OperatorServices operator, Duration drain)
-      throws IOException {
-    return start(kv, limits, AccessSource.OPEN, operator, drain);
-  }
-
-  private static WebServer start(
-      FakeKv kv, GateLimits limits, AccessSource access, OperatorServices operator, Duration drain)
-      throws IOException {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new RequestMetrics(registry, Map.of(1, "g1", 2, "g2", 3, "g3"));
     Gate gate =
@@ -92,10 +84,24 @@ final class TestApi implements AutoCloseable {
             kv,
             limits,
             new AccessControl(access, null),
-            new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry),
+            new AuditTrail(AuditTrail.Options.DEFAULT, audit::add, registry),
             registry);
-    Routes routes = BalancerApi.routes(kv, "test", gate, registry, feeds(kv), operator);
-    return WebServer.start(HttpOptions.of("127.0.0.1", 0, drain), routes, gate, NETWORK, registry);
+    OperatorServices services = chaos ? operator.services() : operator.servicesWithoutChaos();
+    web =
+        new BalancerWeb(
+            new WebServices(kv, gate, feeds(kv), services, registry), Thread::startVirtualThread);
+    HttpOptions options = HttpOptions.of("127.0.0.1", 0, drain);
+    try {
+      server = WebServer.start(options, web.routes(), web, gate, NETWORK, registry);
+    } catch (IOException e) {
+      throw new AssertionError("no free port", e);
+    }
+  }
+
+  /** Waits until Spring serves all that is not a direct route. */
+  TestApi started() {
+    web.start().join();
+    return this;
   }
 
   /** Feeds of groups that never answer. */
@@ -181,5 +187,6 @@ final class TestApi implements AutoCloseable {
     client.close();
     operator.close();
     server.close();
+    web.close();
   }
 }

@@ -145,7 +145,7 @@ final class HttpConnectionTest {
 
   private static EmbeddedChannel served(HttpConnections connections) {
     EmbeddedChannel channel = new EmbeddedChannel();
-    connections.serve(channel);
+    connections.serve(channel, HttpConnections.MAX_LINE_BYTES);
     return channel;
   }
 

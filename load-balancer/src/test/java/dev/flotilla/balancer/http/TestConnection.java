@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.http;
 
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.balancer.gate.Gate;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.ByteBuf;
@@ -18,11 +19,20 @@ public final class TestConnection implements AutoCloseable {
   final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
 
   public TestConnection(Routes routes, Gate gate) {
+    this(routes, null, gate);
+  }
+
+  public TestConnection(Routes routes, @Nullable WebApplication application, Gate gate) {
     channel.freezeTime();
     HttpOptions options = HttpOptions.of("127.0.0.1", 0, Duration.ZERO);
     HttpConnections port =
         new HttpConnections(
-            options, routes, gate, new SimpleMeterRegistry(), ImmediateEventExecutor.INSTANCE);
+            options,
+            routes,
+            application,
+            gate,
+            new SimpleMeterRegistry(),
+            ImmediateEventExecutor.INSTANCE);
     HttpConnection connection =
         new HttpConnection(
             port, new RequestCallers(gate, Set.of("proxy"), "proxy", channel), channel);

@@ -3,7 +3,7 @@ package dev.flotilla.server.node;
 import dev.flotilla.balancer.BalancerOptions;
 import dev.flotilla.balancer.BalancerServer;
 import dev.flotilla.balancer.EtcdOptions;
-import dev.flotilla.balancer.LocalNodes;
+import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.routing.RouterOptions;

@@ -1,5 +1,6 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.operator;
 
+import dev.flotilla.client.routing.KvService;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
 import dev.flotilla.balancer.view.Feed;
@@ -19,15 +20,15 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The dashboard's data as JSON without line breaks, as server-sent events require. */
-record DashboardJson(String clusterId, long ringEpoch, OperatorServices operator) {
+record DashboardJson(KvService service, OperatorServices operator) {
 
   byte[] of(Snapshot snapshot) {
     ObjectNode json =
         JsonBody.object()
             .put("at", snapshot.cluster().atMillis())
-            .put("clusterId", clusterId)
+            .put("clusterId", service.layout().clusterId())
             .put("version", operator.version())
-            .put("ringEpoch", ringEpoch)
+            .put("ringEpoch", service.slots().epoch())
             .put("chaos", operator.localNodes() != null)
             .put("grafana", operator.grafana())
             .put("insecure", operator.insecure());

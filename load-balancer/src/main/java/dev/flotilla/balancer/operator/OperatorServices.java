@@ -1,6 +1,5 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.LocalNodes;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;

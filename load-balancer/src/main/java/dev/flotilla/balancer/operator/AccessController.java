@@ -1,5 +1,8 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.operator;
 
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessChangeException;
 import dev.flotilla.balancer.access.AccessChanges;
@@ -9,19 +12,15 @@ import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Tokens;
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
-import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.range.KeyInterval;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -33,50 +32,31 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Users and roles: {@code GET /api/access} lists them, {@code POST} changes one. */
-final class AccessApi {
-  private static final int MAX_BODY_BYTES = 16 << 10;
+@RestController
+public final class AccessController {
   private static final Set<String> FIELDS =
       Set.of("user", "role", "key", "read", "write", "level", "operations-per-second");
 
   private final Gate gate;
   private final AccessControl access;
 
-  AccessApi(Gate gate) {
+  AccessController(Gate gate) {
     this.gate = gate;
     this.access = gate.access();
   }
 
-  List<Route> routes() {
-    return List.of(
-        route("GET", 0, request -> completed(list())), route("POST", MAX_BODY_BYTES, this::change));
-  }
-
-  private static Route route(String method, int maxBodyBytes, Handler.Async handler) {
-    return new Route(
-        method,
-        "/api/access",
-        maxBodyBytes,
-        false,
-        dev.flotilla.balancer.access.Level.ADMIN,
-        handler,
-        WebResponse::problem);
-  }
-
-  private static CompletableFuture<WebResponse> completed(ObjectNode json) {
-    return CompletableFuture.completedFuture(WebResponse.json(200, json));
-  }
-
   // ---- changes ----
 
-  private CompletableFuture<WebResponse> change(WebRequest request) {
-    OperatorApi.requireJson(request);
-    OperatorApi.requireAudit(gate);
+  @PostMapping("/api/access")
+  CompletableFuture<ObjectNode> change(WebRequest request) {
+    Changes.requireJson(request);
+    Changes.requireAudit(gate);
     Map<String, String> fields = JsonBody.strings(request.body(), Set.of("action"), FIELDS);
     String action = fields.getOrDefault("action", "");
     String user = fields.getOrDefault("user", "");
     String role = fields.getOrDefault("role", "");
     if (action.equals("test")) {
-      return completed(test(user, fields.getOrDefault("key", "")));
+      return CompletableFuture.completedFuture(test(user, fields.getOrDefault("key", "")));
     }
     String token = access.createToken();
     ByteString hash = Tokens.hash(token);
@@ -159,7 +139,7 @@ final class AccessApi {
   /**
    * @param token the newly issued token, returned only in this response; null = none
    */
-  private CompletableFuture<WebResponse> change(
+  private CompletableFuture<ObjectNode> change(
       WebRequest request, String text, UnaryOperator<AccessTable> change, @Nullable String token) {
     return access
         .change(change)
@@ -171,10 +151,7 @@ final class AccessApi {
           if (problem != null) {
             throw problem;
           }
-          return WebResponse.json(
-                  200,
-                  JsonBody.object().put("enabled", !access.rules().isOpen()).put("token", token))
-              .header("Cache-Control", "no-store");
+          return JsonBody.object().put("enabled", !access.rules().isOpen()).put("token", token);
         });
   }
 
@@ -208,7 +185,8 @@ final class AccessApi {
         .put("write", may.mayWrite(bytes));
   }
 
-  private ObjectNode list() {
+  @GetMapping("/api/access")
+  ObjectNode list() {
     AccessTable table = access.rules().table();
     ObjectNode json = JsonBody.object().put("enabled", table.getEnabled());
     ArrayNode users = json.putArray("users");

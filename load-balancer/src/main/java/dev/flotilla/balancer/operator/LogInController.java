@@ -1,46 +1,42 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.access.Level;
+import tools.jackson.databind.node.ObjectNode;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
-import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.balancer.http.WebResponse;
-import java.util.List;
 import java.util.Set;
 
 /**
  * Login for the dashboard. The token is stored in an HttpOnly, SameSite cookie, so it never appears
  * in a URL or a page.
  */
-final class LogInApi {
-  private static final String PATH = "/api/log-in";
-  private static final int MAX_BODY_BYTES = 4_096;
-
+@RestController
+@RequestMapping("/api/log-in")
+public final class LogInController {
   private final Gate gate;
 
-  LogInApi(Gate gate) {
+  LogInController(Gate gate) {
     this.gate = gate;
   }
 
-  List<Route> routes() {
-    return List.of(
-        Route.page(PATH, LogInApi::currentUser).withLevel(Level.USER),
-        Route.operator("POST", PATH, MAX_BODY_BYTES, this::logIn).withLevel(Level.ANYONE),
-        Route.operator("DELETE", PATH, 0, LogInApi::logOut).withLevel(Level.ANYONE));
-  }
-
   /** Returns the current user; null when authentication is disabled. */
-  private static WebResponse currentUser(WebRequest request) {
+  @GetMapping
+  ObjectNode currentUser(WebRequest request) {
     Principal principal = request.caller().principal();
-    return WebResponse.json(
-        200, JsonBody.object().put("user", principal == null ? null : principal.user()));
+    return JsonBody.object().put("user", principal == null ? null : principal.user());
   }
 
-  private WebResponse logIn(WebRequest request) {
-    OperatorApi.requireJson(request);
+  @PostMapping
+  ResponseEntity<Void> logIn(WebRequest request) {
+    Changes.requireJson(request);
     String token =
         JsonBody.strings(request.body(), Set.of("token"), Set.of())
             .getOrDefault("token", "")
@@ -56,20 +52,22 @@ final class LogInApi {
     return cookie(request, token);
   }
 
-  private static WebResponse logOut(WebRequest request) {
+  @DeleteMapping
+  ResponseEntity<Void> logOut(WebRequest request) {
     return cookie(request, "; Max-Age=0");
   }
 
-  private static WebResponse cookie(WebRequest request, String value) {
+  private static ResponseEntity<Void> cookie(WebRequest request, String value) {
     // The Origin header shows whether the browser loaded the page over HTTPS.
     boolean https = String.valueOf(request.header("Origin")).startsWith("https:");
-    return new WebResponse(204)
+    return ResponseEntity.noContent()
         .header(
             "Set-Cookie",
             WebRequest.TOKEN_COOKIE
                 + "="
                 + value
                 + "; Path=/; HttpOnly; SameSite=Strict"
-                + (https ? "; Secure" : ""));
+                + (https ? "; Secure" : ""))
+        .build();
   }
 }

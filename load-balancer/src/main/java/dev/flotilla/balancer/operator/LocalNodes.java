@@ -1,4 +1,4 @@
-package dev.flotilla.balancer;
+package dev.flotilla.balancer.operator;
 
 import java.util.Arrays;
 import java.util.Locale;

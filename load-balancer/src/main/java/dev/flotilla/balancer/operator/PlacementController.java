@@ -1,51 +1,39 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.balancer.api.KvCalls;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
-import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.client.discovery.BalancerSource;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.slot.Slots;
-import java.util.List;
 import java.util.Set;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The placement of keys: slots, groups and nodes. */
-final class PlacementApi {
+@RestController
+public final class PlacementController {
+  private final KvService service;
   private final KvCalls calls;
 
-  PlacementApi(KvCalls calls) {
+  PlacementController(KvService service, KvCalls calls) {
+    this.service = service;
     this.calls = calls;
   }
 
-  List<Route> routes() {
-    return List.of(
-        Route.page("/api/ring", this::ring),
-        Route.page("/api/locate", this::locate),
-        Route.page(BalancerSource.PATH, this::layout).withLevel(Level.USER));
-  }
-
-  /** The layout for clients, which then connect to the nodes directly. */
-  private WebResponse layout(WebRequest request) {
-    Layout layout = calls.service.layout();
-    return new WebResponse(200)
-        .body(BalancerSource.CONTENT_TYPE, layout.toProto().toByteString().asReadOnlyByteBuffer());
-  }
-
   /** The owner of each slot, as runs of consecutive slots: {@code [length, group]}. */
-  private WebResponse ring(WebRequest request) {
-    SlotTable slots = calls.service.slots();
+  @GetMapping("/api/ring")
+  ObjectNode ring() {
+    SlotTable slots = service.slots();
     ObjectNode json = JsonBody.object().put("epoch", slots.epoch()).put("slots", Slots.COUNT);
     ArrayNode groups = json.putArray("groups");
-    for (GroupView group : calls.service.groups()) {
+    for (GroupView group : service.groups()) {
       if (group.kind() == GroupKind.KV) {
         groups.addObject().put("id", group.id()).put("name", group.name());
       }
@@ -58,15 +46,16 @@ final class PlacementApi {
         from = slot;
       }
     }
-    return WebResponse.json(200, json);
+    return json;
   }
 
-  private WebResponse locate(WebRequest request) {
+  @GetMapping("/api/locate")
+  ObjectNode locate(WebRequest request) {
     QueryString query = QueryString.parse(request.query(), Set.of("key"));
     byte[] key = query.bytes("key");
     calls.check(new KvRequest.Get(key, 0, KvRequest.Consistency.STALE));
     int slot = Slots.of(key);
-    int owner = calls.service.slots().groupOf(slot);
+    int owner = service.slots().groupOf(slot);
     ObjectNode json =
         JsonBody.object()
             .put("key", query.text("key").orElse(""))
@@ -74,10 +63,10 @@ final class PlacementApi {
             .put("group", calls.groupName(owner))
             .put("leader", calls.leaderOf(owner));
     ArrayNode members = json.putArray("members");
-    calls.service.groups().stream()
+    service.groups().stream()
         .filter(group -> group.id() == owner)
         .flatMap(group -> group.members().stream())
         .forEach(member -> members.add(KvCalls.nodeName(member.node())));
-    return WebResponse.json(200, json);
+    return json;
   }
 }

@@ -1,13 +1,14 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.LocalNodes;
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.balancer.api.KvCalls;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
-import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView;
@@ -29,30 +30,28 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Operations for operators: health check, leadership transfer and fault injection. */
-final class OperatorApi {
-  private static final int MAX_BODY_BYTES = 4_096;
+@RestController
+public final class OperationsController {
   private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
 
+  private final KvService service;
   private final KvCalls calls;
+  private final Gate gate;
   private final OperatorServices operator;
 
-  OperatorApi(KvCalls calls, OperatorServices operator) {
+  OperationsController(KvService service, KvCalls calls, Gate gate, OperatorServices operator) {
+    this.service = service;
     this.calls = calls;
+    this.gate = gate;
     this.operator = operator;
-  }
-
-  List<Route> routes() {
-    return List.of(
-        Route.data("POST", "/api/health", 0, this::health).withLevel(Level.OBSERVE),
-        Route.operator("POST", "/api/step-down", MAX_BODY_BYTES, this::stepDown),
-        Route.operator("POST", "/api/chaos", MAX_BODY_BYTES, this::injectFault));
   }
 
   private record Commit(KvAnswer answer, long nanos) {}
 
   /** Commits an entry in every group, concurrently, and reports how long each took. */
-  private WebResponse health(WebRequest request) {
-    List<GroupView> groups = calls.service.groups();
+  @PostMapping("/api/health")
+  ResponseEntity<ObjectNode> health(WebRequest request) {
+    List<GroupView> groups = service.groups();
     List<CompletableFuture<Commit>> commits = new ArrayList<>();
     for (GroupView group : groups) {
       long startNanos = System.nanoTime();
@@ -81,17 +80,17 @@ final class OperatorApi {
     }
     ObjectNode json = JsonBody.object();
     json.set("groups", entries);
-    return WebResponse.json(healthy ? 200 : 503, json.put("healthy", healthy));
+    return ResponseEntity.status(healthy ? 200 : 503).body(json.put("healthy", healthy));
   }
 
   /** Transfers a group's leadership to the best follower. */
-  private WebResponse stepDown(WebRequest request) {
-    requireJson(request);
-    requireAudit(calls.gate);
+  @PostMapping("/api/step-down")
+  ResponseEntity<ObjectNode> stepDown(WebRequest request) {
+    Changes.requireJson(request);
+    Changes.requireAudit(gate);
     String name =
         JsonBody.strings(request.body(), Set.of("group"), Set.of()).getOrDefault("group", "");
-    ClusterView cluster =
-        KvCalls.await(operator.monitor().fetchView(calls.service.groups(), List.of()));
+    ClusterView cluster = KvCalls.await(operator.monitor().fetchView(service.groups(), List.of()));
     ClusterView.Group group =
         cluster.groups().stream()
             .filter(view -> view.name().equals(name))
@@ -130,26 +129,27 @@ final class OperatorApi {
                 .map(Transfer::getMessage)
                 .filter(text -> !text.isBlank())
                 .orElse(from + " gave no answer in time; it may still transfer " + name);
-    calls.gate.audit().admin(request.caller(), "step-down " + name, message);
+    gate.audit().admin(request.caller(), "step-down " + name, message);
     operator
         .watch()
         .report(Kind.STEP_DOWN, done ? Severity.INFO : Severity.WARN, name, from, message);
-    return WebResponse.json(
-        done ? 200 : 503,
-        JsonBody.object()
-            .put("group", name)
-            .put("done", done)
-            .put("leader", successor)
-            .put("message", message));
+    return ResponseEntity.status(done ? 200 : 503)
+        .body(
+            JsonBody.object()
+                .put("group", name)
+                .put("done", done)
+                .put("leader", successor)
+                .put("message", message));
   }
 
-  private WebResponse injectFault(WebRequest request) {
+  @PostMapping("/api/chaos")
+  ObjectNode injectFault(WebRequest request) {
     LocalNodes nodes = operator.localNodes();
     if (nodes == null) {
       throw HttpProblem.notFound("this balancer was started without --enable-chaos");
     }
-    requireJson(request);
-    requireAudit(calls.gate);
+    Changes.requireJson(request);
+    Changes.requireAudit(gate);
     var fields = JsonBody.strings(request.body(), Set.of("action", "node"), Set.of());
     LocalNodes.Action action =
         LocalNodes.Action.parse(fields.getOrDefault("action", ""))
@@ -163,24 +163,8 @@ final class OperatorApi {
     } catch (LocalNodes.RefusedException e) {
       throw HttpProblem.conflict(String.valueOf(e.getMessage()));
     }
-    calls.gate.audit().admin(request.caller(), action.text() + " " + node, message);
+    gate.audit().admin(request.caller(), action.text() + " " + node, message);
     operator.watch().report(Kind.CHAOS, Severity.WARN, null, node, message);
-    return WebResponse.json(
-        200,
-        JsonBody.object().put("node", node).put("action", action.text()).put("message", message));
-  }
-
-  static void requireAudit(Gate gate) {
-    if (gate.audit().refuses()) {
-      throw HttpProblem.overloaded(503, "the audit log cannot be written");
-    }
-  }
-
-  /** Prevents cross-site request forgery: HTML forms cannot send this content type. */
-  static void requireJson(WebRequest request) {
-    String type = request.header("Content-Type");
-    if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase(WebResponse.JSON)) {
-      throw HttpProblem.refused(415, "BAD_REQUEST", "the body must be " + WebResponse.JSON);
-    }
+    return JsonBody.object().put("node", node).put("action", action.text()).put("message", message);
   }
 }

@@ -1,13 +1,13 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.view.ClusterWatch;
+import dev.flotilla.balancer.api.KvCalls;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.compat.SingleGroupStatus;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -16,8 +16,6 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.slot.Slots;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,25 +24,19 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Probes, metrics and cluster status. Served under overload too. */
-record StatusApi(
-    KvService service,
-    AccessControl access,
-    String clusterId,
-    OperatorServices operator,
-    PrometheusMeterRegistry registry) {
+/**
+ * The probes for liveness and readiness. They are routes and not controller methods, because they
+ * are asked before Spring's context runs.
+ */
+public record Probes(KvService service, AccessControl access, ClusterWatch watch) {
   /** Shorter than the timeouts of health checks, which are 2 s or more. */
   private static final CallOptions READINESS = new CallOptions(1_500_000_000L, null);
 
-  private static final String PROMETHEUS_TEXT = "text/plain;version=0.0.4;charset=utf-8";
-
-  List<Route> routes() {
+  public List<Route> routes() {
     return List.of(
         Route.page("/livez", _ -> WebResponse.json(200, JsonBody.object().put("live", true)))
             .withLevel(Level.ANYONE),
-        Route.page("/readyz", this::readiness).withLevel(Level.ANYONE),
-        Route.page("/metrics", this::metrics),
-        Route.page("/api/status", this::status));
+        Route.page("/readyz", this::readiness).withLevel(Level.ANYONE));
   }
 
   /**
@@ -81,8 +73,7 @@ record StatusApi(
     json.set("groups", groups);
     if (!ready) {
       ArrayNode causes = json.putArray("causes");
-      operator
-          .watch()
+      watch
           .diagnosis()
           .ifPresent(now -> now.findings().forEach(finding -> causes.add(finding.text())));
     }
@@ -102,56 +93,5 @@ record StatusApi(
         return key;
       }
     }
-  }
-
-  private WebResponse metrics(WebRequest request) {
-    byte[] text = registry.scrape(PROMETHEUS_TEXT).getBytes(StandardCharsets.UTF_8);
-    return new WebResponse(200).body(PROMETHEUS_TEXT, ByteBuffer.wrap(text));
-  }
-
-  /** Groups with leader, term and members, from the nodes' current status. */
-  private WebResponse status(WebRequest request) {
-    ClusterView cluster = KvCalls.await(operator.monitor().fetchView(service.groups(), List.of()));
-    ObjectNode json =
-        JsonBody.object()
-            .put("clusterId", clusterId)
-            .put("ringEpoch", service.slots().epoch())
-            .put("slots", Slots.COUNT);
-    ArrayNode groups = json.putArray("groups");
-    cluster.groups().forEach(group -> groups.add(group(group)));
-    json.set("findings", DashboardJson.findings(cluster.diagnosis()));
-    var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
-    if (sharded.size() == 1) {
-      SingleGroupStatus.addTo(json, group(sharded.getFirst()));
-    }
-    return WebResponse.json(200, json);
-  }
-
-  private static ObjectNode group(ClusterView.Group group) {
-    ClusterView.Member leader = group.leader();
-    ObjectNode json =
-        JsonBody.object()
-            .put("id", group.id())
-            .put("name", group.name())
-            .put("leader", leader == null ? null : leader.node().address())
-            .put("leaderNode", leader == null ? null : leader.node().name())
-            .put("term", group.term())
-            .put("size", group.voters().size())
-            .put("slots", group.slots())
-            .put("kind", group.kind().text());
-    ArrayNode members = json.putArray("members");
-    for (ClusterView.Member member : group.members()) {
-      ObjectNode entry =
-          members
-              .addObject()
-              .put("id", member.node().id())
-              .put("node", member.node().name())
-              .put("address", member.node().address())
-              .put("leader", member.equals(leader));
-      if (!member.voter()) {
-        entry.put("learner", true);
-      }
-    }
-    return json;
   }
 }

@@ -1,0 +1,22 @@
+package dev.flotilla.balancer.api;
+
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.discovery.BalancerSource;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.KvService;
+
+/** The layout for clients, which then connect to the nodes directly. */
+record LayoutApi(KvService service) {
+
+  Route route() {
+    return Route.page(BalancerSource.PATH, _ -> layout()).withLevel(Level.USER);
+  }
+
+  private WebResponse layout() {
+    Layout layout = service.layout();
+    return new WebResponse(200)
+        .body(BalancerSource.CONTENT_TYPE, layout.toProto().toByteString().asReadOnlyByteBuffer());
+  }
+}

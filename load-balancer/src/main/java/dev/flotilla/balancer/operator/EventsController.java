@@ -1,0 +1,118 @@
+package dev.flotilla.balancer.operator;
+
+import reactor.core.scheduler.Schedulers;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Flux;
+import java.util.concurrent.Executor;
+import java.io.ByteArrayOutputStream;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.gate.Caller;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.view.ClusterWatch;
+import dev.flotilla.balancer.view.Feed;
+import dev.flotilla.client.routing.KvService;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Server-sent events for the dashboard (WHATWG HTML, section 9.2). {@code past} comes first, with
+ * the last minutes; {@code cluster} carries a snapshot, {@code feed} one event. A slow reader
+ * misses snapshots; the server's write timeout disconnects one that stops reading.
+ */
+@RestController
+public final class EventsController {
+  /** Pause before the browser reconnects. */
+  private static final int RETRY_MILLIS = 1_000;
+
+  private final Gate gate;
+  private final ClusterWatch watch;
+  private final DashboardJson json;
+
+  /** For waiting on the watch. */
+  private final Scheduler blocking;
+
+  EventsController(KvService service, Gate gate, OperatorServices operator, Executor threads) {
+    this.gate = gate;
+    this.watch = operator.watch();
+    this.json = new DashboardJson(service, operator);
+    this.blocking = Schedulers.fromExecutor(threads);
+  }
+
+  @GetMapping("/api/events")
+  ResponseEntity<Flux<byte[]>> events(WebRequest request) {
+    Flux<byte[]> events =
+        Flux.using(
+            () -> open(lastItem(request)),
+            watcher -> updates(watcher, request.caller()).startWith(Mono.just(opening(watcher))),
+            ClusterWatch.Watcher::close);
+    return ResponseEntity.ok()
+        .contentType(MediaType.TEXT_EVENT_STREAM)
+        .header("X-Accel-Buffering", "no") // disables buffering in proxies
+        .body(events.subscribeOn(blocking));
+  }
+
+  private ClusterWatch.Watcher open(long lastItem) {
+    return watch
+        .watch(lastItem)
+        .orElseThrow(() ->
+            HttpProblem.overloaded(
+                503, "too many event streams are open, or the balancer is shutting down"));
+  }
+
+  private static byte[] opening(ClusterWatch.Watcher watcher) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.writeBytes(utf8("retry: " + RETRY_MILLIS + "\n\n"));
+    event(out, "event: past", DashboardJson.of(watcher.past()));
+    return out.toByteArray();
+  }
+
+  /** Ends when the watch closes or the caller loses permission. */
+  private Flux<byte[]> updates(ClusterWatch.Watcher watcher, Caller caller) {
+    return Flux.generate(sink -> {
+      try {
+        watcher
+            .next()
+            .filter(_ -> gate.permits(caller, Level.OBSERVE))
+            .map(this::messages)
+            .ifPresentOrElse(sink::next, sink::complete);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        sink.complete();
+      }
+    });
+  }
+
+  private byte[] messages(ClusterWatch.Update update) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (Feed.Item item : update.items()) {
+      event(out, "event: feed\nid: " + item.id(), DashboardJson.of(item));
+    }
+    ClusterWatch.Snapshot snapshot = update.snapshot();
+    if (snapshot != null) {
+      event(out, "event: cluster", json.of(snapshot));
+    }
+    return out.toByteArray();
+  }
+
+  private static void event(ByteArrayOutputStream out, String head, byte[] line) {
+    out.writeBytes(utf8(head + "\ndata: "));
+    out.writeBytes(line);
+    out.writeBytes(utf8("\n\n"));
+  }
+
+  /** The last event a reconnecting browser has received; 0 = none. */
+  private static long lastItem(WebRequest request) {
+    String seen = request.header("Last-Event-ID");
+    return seen != null && seen.matches("[0-9]{1,18}") ? Long.parseLong(seen) : 0;
+  }
+
+  private static byte[] utf8(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+}

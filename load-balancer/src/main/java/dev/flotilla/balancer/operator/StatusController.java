@@ -1,0 +1,88 @@
+package dev.flotilla.balancer.operator;
+
+import org.springframework.http.HttpHeaders;
+import dev.flotilla.balancer.api.KvCalls;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import dev.flotilla.balancer.compat.SingleGroupStatus;
+import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.slot.Slots;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Metrics and cluster status. */
+@RestController
+public final class StatusController {
+  private static final String PROMETHEUS_TEXT = "text/plain;version=0.0.4;charset=utf-8";
+
+  private final KvService service;
+  private final OperatorServices operator;
+  private final PrometheusMeterRegistry registry;
+
+  StatusController(KvService service, OperatorServices operator, PrometheusMeterRegistry registry) {
+    this.service = service;
+    this.operator = operator;
+    this.registry = registry;
+  }
+
+  @GetMapping("/metrics")
+  ResponseEntity<byte[]> metrics() {
+    return ResponseEntity.ok()
+        .header(HttpHeaders.CONTENT_TYPE, PROMETHEUS_TEXT)
+        .body(registry.scrape(PROMETHEUS_TEXT).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Groups with leader, term and members, from the nodes' current status. */
+  @GetMapping("/api/status")
+  ObjectNode status() {
+    ClusterView cluster = KvCalls.await(operator.monitor().fetchView(service.groups(), List.of()));
+    ObjectNode json =
+        JsonBody.object()
+            .put("clusterId", service.layout().clusterId())
+            .put("ringEpoch", service.slots().epoch())
+            .put("slots", Slots.COUNT);
+    ArrayNode groups = json.putArray("groups");
+    cluster.groups().forEach(group -> groups.add(group(group)));
+    json.set("findings", DashboardJson.findings(cluster.diagnosis()));
+    var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
+    if (sharded.size() == 1) {
+      SingleGroupStatus.addTo(json, group(sharded.getFirst()));
+    }
+    return json;
+  }
+
+  private static ObjectNode group(ClusterView.Group group) {
+    ClusterView.Member leader = group.leader();
+    ObjectNode json =
+        JsonBody.object()
+            .put("id", group.id())
+            .put("name", group.name())
+            .put("leader", leader == null ? null : leader.node().address())
+            .put("leaderNode", leader == null ? null : leader.node().name())
+            .put("term", group.term())
+            .put("size", group.voters().size())
+            .put("slots", group.slots())
+            .put("kind", group.kind().text());
+    ArrayNode members = json.putArray("members");
+    for (ClusterView.Member member : group.members()) {
+      ObjectNode entry =
+          members
+              .addObject()
+              .put("id", member.node().id())
+              .put("node", member.node().name())
+              .put("address", member.node().address())
+              .put("leader", member.equals(leader));
+      if (!member.voter()) {
+        entry.put("learner", true);
+      }
+    }
+    return json;
+  }
+}

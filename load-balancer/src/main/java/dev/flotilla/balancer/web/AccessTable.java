@@ -1,0 +1,87 @@
+package dev.flotilla.balancer.web;
+
+import static dev.flotilla.balancer.access.Level.ADMIN;
+import static dev.flotilla.balancer.access.Level.ANYONE;
+import static dev.flotilla.balancer.access.Level.OBSERVE;
+import static dev.flotilla.balancer.access.Level.OPERATE;
+import static dev.flotilla.balancer.access.Level.USER;
+
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.http.RequestPolicy;
+import dev.flotilla.balancer.http.Routes.Route;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.springframework.http.server.PathContainer;
+import org.springframework.web.util.pattern.PathPattern;
+import org.springframework.web.util.pattern.PathPatternParser;
+
+/**
+ * Who may call what. A path or method that is not listed reaches no handler. Paths are matched with
+ * the patterns that Spring's own routing uses, so the two cannot read a path differently.
+ */
+final class AccessTable {
+  private static final int SMALL_BODY = 4 << 10;
+  private static final int LARGE_BODY = 16 << 10;
+
+  private static final List<Rule> FIXED =
+      List.of(
+          rule("GET", "/", ANYONE, 0),
+          rule("GET", "/ui/{*asset}", ANYONE, 0),
+          rule("GET", "/openapi.yaml", ANYONE, 0),
+          rule("GET", "/api/log-in", USER, 0),
+          rule("POST", "/api/log-in", ANYONE, SMALL_BODY),
+          rule("DELETE", "/api/log-in", ANYONE, 0),
+          rule("GET", "/metrics", OBSERVE, 0),
+          rule("GET", "/api/status", OBSERVE, 0),
+          rule("GET", "/api/events", OBSERVE, 0),
+          rule("GET", "/api/ring", OBSERVE, 0),
+          rule("GET", "/api/locate", OBSERVE, 0),
+          new Rule("POST", pattern("/api/health"), OBSERVE, true, 0), // commits in every group
+          rule("POST", "/api/step-down", OPERATE, SMALL_BODY),
+          rule("POST", "/api/chaos", OPERATE, SMALL_BODY),
+          rule("GET", "/api/access", ADMIN, 0),
+          rule("POST", "/api/access", ADMIN, LARGE_BODY));
+
+  /** For a request that is only told that its path or method does not exist. */
+  static final RequestPolicy UNLISTED = rule("", "", ANYONE, 0);
+
+  record Rule(String method, PathPattern path, Level level, boolean admitted, int maxBodyBytes)
+      implements RequestPolicy {}
+
+  private final List<Rule> rules = new ArrayList<>();
+
+  /**
+   * @param routes bring their own rules
+   */
+  AccessTable(List<Route> routes) {
+    for (Route route : routes) {
+      rules.add(
+          new Rule(
+              route.method(),
+              pattern(MountedRoutes.pattern(route)),
+              route.level(),
+              route.admitted(),
+              route.maxBodyBytes()));
+    }
+    rules.addAll(FIXED);
+  }
+
+  private static Rule rule(String method, String path, Level level, int maxBodyBytes) {
+    return new Rule(method, pattern(path), level, false, maxBodyBytes);
+  }
+
+  private static PathPattern pattern(String path) {
+    return PathPatternParser.defaultInstance.parse(path);
+  }
+
+  /** The rules of a path, one for each method. */
+  List<Rule> of(PathContainer path) {
+    return rules.stream().filter(rule -> rule.path.matches(path)).toList();
+  }
+
+  Stream<String> endpoints() {
+    return rules.stream()
+        .map(rule -> rule.method + " " + rule.path.getPatternString().replace("{*", "{"));
+  }
+}

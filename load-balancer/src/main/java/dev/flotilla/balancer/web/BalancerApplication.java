@@ -1,0 +1,93 @@
+package dev.flotilla.balancer.web;
+
+import dev.flotilla.balancer.operator.AccessController;
+import dev.flotilla.balancer.operator.EventsController;
+import dev.flotilla.balancer.operator.LogInController;
+import dev.flotilla.balancer.operator.OperationsController;
+import dev.flotilla.balancer.operator.PlacementController;
+import dev.flotilla.balancer.operator.StatusController;
+import java.util.concurrent.Executor;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.codec.ByteArrayEncoder;
+import org.springframework.core.task.support.TaskExecutorAdapter;
+import org.springframework.http.MediaType;
+import org.springframework.http.codec.ServerCodecConfigurer;
+import org.springframework.http.codec.json.JacksonJsonEncoder;
+import org.springframework.http.server.reactive.HttpHandler;
+import org.springframework.web.reactive.accept.RequestedContentTypeResolverBuilder;
+import org.springframework.web.reactive.config.BlockingExecutionConfigurer;
+import org.springframework.web.reactive.config.EnableWebFlux;
+import org.springframework.web.reactive.config.WebFluxConfigurer;
+import org.springframework.web.reactive.function.server.RouterFunction;
+import org.springframework.web.reactive.function.server.ServerResponse;
+import org.springframework.web.reactive.result.method.annotation.ArgumentResolverConfigurer;
+import org.springframework.web.server.adapter.WebHttpHandlerBuilder;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The Spring Boot application. It names its beans instead of scanning for them, and uses no
+ * auto-configuration: both would search the class path at every start.
+ */
+@SpringBootConfiguration(proxyBeanMethods = false)
+@EnableWebFlux
+@Import({
+  ConnectionServer.class,
+  GateFilter.class,
+  ProblemHandler.class,
+  DashboardResources.class,
+  AccessController.class,
+  EventsController.class,
+  LogInController.class,
+  OperationsController.class,
+  PlacementController.class,
+  StatusController.class
+})
+class BalancerApplication implements WebFluxConfigurer {
+  private final Executor threads;
+
+  BalancerApplication(Executor threads) {
+    this.threads = threads;
+  }
+
+  @Bean
+  HttpHandler httpHandler(ApplicationContext context) {
+    return WebHttpHandlerBuilder.applicationContext(context).build();
+  }
+
+  @Bean
+  RouterFunction<ServerResponse> routerFunction(MountedRoutes routes) {
+    return routes.routerFunction();
+  }
+
+  @Bean
+  AccessTable accessTable(MountedRoutes routes) {
+    return new AccessTable(routes.all());
+  }
+
+  @Override
+  public void configureBlockingExecution(BlockingExecutionConfigurer blocking) {
+    blocking.setExecutor(new TaskExecutorAdapter(threads));
+  }
+
+  @Override
+  public void configureArgumentResolvers(ArgumentResolverConfigurer resolvers) {
+    resolvers.addCustomResolver(new WebRequestResolver());
+  }
+
+  /** Each route has one format, whatever {@code Accept} says. */
+  @Override
+  public void configureContentTypeResolver(RequestedContentTypeResolverBuilder resolvers) {
+    resolvers.fixedResolver(MediaType.ALL);
+  }
+
+  /** Controllers parse bodies themselves, strictly, so only encoders are needed. */
+  @Override
+  public void configureHttpMessageCodecs(ServerCodecConfigurer codecs) {
+    codecs.registerDefaults(false);
+    codecs.customCodecs().register(new ByteArrayEncoder());
+    codecs.customCodecs().register(new JacksonJsonEncoder(new JsonMapper()));
+  }
+}

@@ -1,0 +1,59 @@
+package dev.flotilla.balancer.web;
+
+import dev.flotilla.balancer.http.Handler;
+import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.springframework.http.HttpMethod;
+import org.springframework.web.reactive.function.server.RequestPredicate;
+import org.springframework.web.reactive.function.server.RequestPredicates;
+import org.springframework.web.reactive.function.server.RouterFunction;
+import org.springframework.web.reactive.function.server.RouterFunctions;
+import org.springframework.web.reactive.function.server.ServerRequest;
+import org.springframework.web.reactive.function.server.ServerResponse;
+import reactor.core.publisher.Mono;
+
+/**
+ * Data routes and probes as router functions.
+ *
+ * @param threads runs handlers that block
+ */
+record MountedRoutes(List<Route> all, Executor threads) {
+
+  RouterFunction<ServerResponse> routerFunction() {
+    RouterFunctions.Builder router = RouterFunctions.route();
+    all.forEach(route -> router.route(predicate(route), request -> handle(route, request)));
+    return router.build();
+  }
+
+  /** The variable of a route takes the rest of the path, slashes included. */
+  static String pattern(Route route) {
+    return route.path().replace("{", "{*");
+  }
+
+  private static RequestPredicate predicate(Route route) {
+    HttpMethod method = HttpMethod.valueOf(route.method());
+    return RequestPredicates.path(pattern(route))
+        .and(
+            method.equals(HttpMethod.GET)
+                ? RequestPredicates.methods(method, HttpMethod.HEAD)
+                : RequestPredicates.method(method));
+  }
+
+  private Mono<ServerResponse> handle(Route route, ServerRequest request) {
+    WebRequest admitted = GateFilter.admitted(request.exchange());
+    CompletableFuture<WebResponse> response =
+        switch (route.handler()) {
+          case Handler.Async async -> async.handle(admitted);
+          case Handler.Blocking blocking ->
+              CompletableFuture.supplyAsync(() -> blocking.handle(admitted), threads);
+        };
+    return Mono.fromFuture(response)
+        .flatMap(ready ->
+            ServerResponse.ok()
+                .build((exchange, _) -> ConnectionResponse.of(exchange).send(ready)));
+  }
+}

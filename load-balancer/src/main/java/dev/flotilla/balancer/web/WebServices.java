@@ -1,0 +1,15 @@
+package dev.flotilla.balancer.web;
+
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.operator.OperatorServices;
+import dev.flotilla.balancer.watch.KeyFeeds;
+import dev.flotilla.client.routing.KvService;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+
+/** The parts of a balancer that its web uses. They exist before Spring's context and outlive it. */
+public record WebServices(
+    KvService service,
+    Gate gate,
+    KeyFeeds feeds,
+    OperatorServices operator,
+    PrometheusMeterRegistry registry) {}
