@@ -1,5 +1,8 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.control.cluster.AdminNodeCalls;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.balancer.web.WebServices;
 import dev.flotilla.balancer.web.BalancerWeb;
 import java.util.concurrent.Executors;
@@ -147,6 +150,11 @@ public final class BalancerServer implements AutoCloseable {
             admin,
             monitor(admin),
             watch,
+            MetaStore.of(cluster.groups(), router, environment)
+                .map(meta ->
+                    new ClusterOperations(
+                        StateStore.in(meta), new AdminNodeCalls(admin), System::currentTimeMillis))
+                .orElse(null),
             options.localNodes(),
             options.version(),
             options.grafana(),

@@ -38,13 +38,24 @@ public record ClusterEvent(
     QUORUM_LOST,
     AVAILABLE,
     STEP_DOWN,
-    CHAOS;
+    CHAOS,
+    /** A group or a node is added or removed, or a weight changes. */
+    TOPOLOGY;
 
     /** Whether an observer of the cluster detects it; no node reports it. */
     public boolean isObservedExternally() {
       return switch (this) {
         case REACHABLE, UNREACHABLE, LEADERLESS, QUORUM_LOST, AVAILABLE -> true;
-        case LEADER, ELECTION, MEMBERS, SNAPSHOT, FAILED, DISK, CONFIGURATION, STEP_DOWN, CHAOS ->
+        case LEADER,
+            ELECTION,
+            MEMBERS,
+            SNAPSHOT,
+            FAILED,
+            DISK,
+            CONFIGURATION,
+            STEP_DOWN,
+            CHAOS,
+            TOPOLOGY ->
             false;
       };
     }

@@ -71,6 +71,12 @@ public final class HttpProblem extends RuntimeException {
         status, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
   }
 
+  /** What the request needs does not answer. It had no effect, and a retry may succeed. */
+  public static HttpProblem unavailable(String detail) {
+    return new HttpProblem(
+        503, "UNAVAILABLE", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
+  }
+
   /** A bug. */
   public static HttpProblem internal(ResponseMeta meta, String detail) {
     return new HttpProblem(500, "INTERNAL", OutcomeCode.UNKNOWN, false, meta, detail);

@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.http;
 
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.JsonNode;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -34,6 +36,25 @@ public final class JsonBody {
 
   public static byte[] bytes(ObjectNode json) {
     return MAPPER.writeValueAsBytes(json);
+  }
+
+  /**
+   * Parses an object. Only for small bodies: a tree can take fifty times the memory of the text.
+   *
+   * @throws HttpProblem 400
+   */
+  public static JsonNode tree(byte[] body) {
+    requireUtf8(body);
+    JsonNode tree;
+    try {
+      tree = MAPPER.reader().with(StreamReadFeature.STRICT_DUPLICATE_DETECTION).readTree(body);
+    } catch (JacksonException e) {
+      throw HttpProblem.badRequest("the body is not well-formed JSON");
+    }
+    if (!tree.isObject()) {
+      throw HttpProblem.badRequest("the body must be a JSON object");
+    }
+    return tree;
   }
 
   /**

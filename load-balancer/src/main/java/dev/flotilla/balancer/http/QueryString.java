@@ -51,6 +51,19 @@ public final class QueryString {
     return Optional.ofNullable(parameters.get(name)).map(QueryString::text);
   }
 
+  /**
+   * False when the parameter is absent.
+   *
+   * @throws HttpProblem 400 unless it is {@code true} or {@code false}
+   */
+  public boolean flag(String name) {
+    return switch (text(name).orElse("false")) {
+      case "true" -> true;
+      case "false" -> false;
+      default -> throw HttpProblem.badRequest(name + " must be true or false");
+    };
+  }
+
   private static String text(byte[] bytes) {
     return new String(bytes, StandardCharsets.UTF_8);
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Services for the operators' routes.
  *
  * @param monitor for single status requests; the watch has its own
+ * @param operations null in a cluster without the group {@code meta}
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none
  * @param insecure whether the balancer accepts remote connections without TLS
@@ -17,6 +19,7 @@ public record OperatorServices(
     ClusterAdmin admin,
     ClusterMonitor monitor,
     ClusterWatch watch,
+    @Nullable ClusterOperations operations,
     @Nullable LocalNodes localNodes,
     String version,
     @Nullable String grafana,

@@ -40,6 +40,13 @@ final class AccessTable {
           new Rule("POST", pattern("/api/health"), OBSERVE, true, 0), // commits in every group
           rule("POST", "/api/step-down", OPERATE, SMALL_BODY),
           rule("POST", "/api/chaos", OPERATE, SMALL_BODY),
+          rule("GET", "/api/groups", OBSERVE, 0),
+          rule("POST", "/api/groups", OPERATE, SMALL_BODY),
+          rule("DELETE", "/api/groups/{name}", OPERATE, 0),
+          rule("PUT", "/api/groups/{name}/weight", OPERATE, SMALL_BODY),
+          rule("GET", "/api/nodes", OBSERVE, 0),
+          rule("DELETE", "/api/nodes/{name}", OPERATE, 0),
+          rule("POST", "/api/nodes/{name}/resume", OPERATE, 0),
           rule("GET", "/api/access", ADMIN, 0),
           rule("POST", "/api/access", ADMIN, LARGE_BODY));
 
@@ -59,7 +66,7 @@ final class AccessTable {
       rules.add(
           new Rule(
               route.method(),
-              pattern(MountedRoutes.pattern(route)),
+              pattern(route.path()),
               route.level(),
               route.admitted(),
               route.maxBodyBytes()));

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.web;
 
+import dev.flotilla.balancer.operator.TopologyController;
 import dev.flotilla.balancer.operator.AccessController;
 import dev.flotilla.balancer.operator.EventsController;
 import dev.flotilla.balancer.operator.LogInController;
@@ -43,7 +44,8 @@ import tools.jackson.databind.json.JsonMapper;
   LogInController.class,
   OperationsController.class,
   PlacementController.class,
-  StatusController.class
+  StatusController.class,
+  TopologyController.class
 })
 class BalancerApplication implements WebFluxConfigurer {
   private final Executor threads;

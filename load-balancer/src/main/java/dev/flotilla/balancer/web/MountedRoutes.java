@@ -29,14 +29,9 @@ record MountedRoutes(List<Route> all, Executor threads) {
     return router.build();
   }
 
-  /** The variable of a route takes the rest of the path, slashes included. */
-  static String pattern(Route route) {
-    return route.path().replace("{", "{*");
-  }
-
   private static RequestPredicate predicate(Route route) {
     HttpMethod method = HttpMethod.valueOf(route.method());
-    return RequestPredicates.path(pattern(route))
+    return RequestPredicates.path(route.path())
         .and(
             method.equals(HttpMethod.GET)
                 ? RequestPredicates.methods(method, HttpMethod.HEAD)

@@ -644,6 +644,111 @@ paths:
         "409": {description: Not possible in the node's present state., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+  /api/groups:
+    get:
+      summary: Groups, nodes and the progress of changes
+      operationId: listGroups
+      tags: [Cluster]
+      responses:
+        "200": {$ref: "#/components/responses/Overview"}
+        default: {$ref: "#/components/responses/NoLeader"}
+    post:
+      summary: Add a group, or keep one that is being removed
+      operationId: addGroup
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/Force"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              title: NewGroup
+              type: object
+              required: [name]
+              properties:
+                name: {type: string}
+                kind: {type: string, enum: [kv, mvcc], default: kv}
+                weight: {type: integer, description: "The group's share of the ring, relative to the others. Absent or 0: 1 for a new group."}
+                nodes: {type: array, items: {type: string}, description: "Its first members. Absent or empty: the least loaded nodes."}
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "409": {$ref: "#/components/responses/ChangeRefused"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/groups/{name}:
+    delete:
+      summary: Move a group's slots to the others, then remove it
+      operationId: removeGroup
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/Force"
+        - {name: delete-data, in: query, description: "Required for a group of the kind `mvcc`, whose keys cannot move.", schema: {type: boolean, default: false}}
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        "409": {$ref: "#/components/responses/ChangeRefused"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/groups/{name}/weight:
+    put:
+      summary: Change a group's share of the ring
+      operationId: setGroupWeight
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/Force"
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {title: GroupWeight, type: object, required: [weight], properties: {weight: {type: integer, minimum: 1}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        "409": {$ref: "#/components/responses/ChangeRefused"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/nodes:
+    get:
+      summary: The same document as /api/groups
+      operationId: listNodes
+      tags: [Cluster]
+      responses:
+        "200": {$ref: "#/components/responses/Overview"}
+        default: {$ref: "#/components/responses/NoLeader"}
+  /api/nodes/{name}:
+    delete:
+      summary: Move a node's replicas to other nodes, then remove it
+      operationId: removeNode
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/Force"
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        "409": {$ref: "#/components/responses/ChangeRefused"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/nodes/{name}/resume:
+    post:
+      summary: Keep a node that is being removed
+      operationId: resumeNode
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/Force"
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
   /api/access:
     get:
       summary: Users and roles
@@ -793,6 +898,9 @@ components:
   securitySchemes:
     token: {type: http, scheme: bearer}
   parameters:
+    Name: {name: name, in: path, required: true, schema: {type: string}}
+    DryRun: {name: dry-run, in: query, description: "Only says what would move, or why the change would be refused.", schema: {type: boolean, default: false}}
+    Force: {name: force, in: query, description: "Moves slots although Java clients of 0.1 are connected, which then stop working.", schema: {type: boolean, default: false}}
     ClientId:
       name: X-Client-Id
       in: header
@@ -840,6 +948,13 @@ components:
     Overloaded: {description: Too many requests in flight; Retry-After says when to try again., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     NoLeader: {description: The group cannot serve now; Retry-After says when to try again., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     Timeout: {description: No answer in time., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    Overview: {description: The cluster as `meta` records it., content: {application/json: {schema: {$ref: "#/components/schemas/Overview"}}}}
+    Changed:
+      description: The wanted state is stored, or would be. `progress` of GET /api/groups says when it is reached.
+      content: {application/json: {schema: {$ref: "#/components/schemas/ChangeResult"}}}
+    NoSuchName: {description: There is no group or node of this name., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    ChangeRefused: {description: The change could not finish; `detail` says why. Nothing was changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    ChangeFailed: {description: "Not confirmed; `outcome` says whether it may be stored. Every change may be repeated.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     Internal: {description: An error of the balancer or the group., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
   schemas:
     Consistency: {type: string, enum: [linearizable, lease, stale], default: linearizable}
@@ -879,3 +994,71 @@ components:
         node: {type: string}
         address: {type: string}
         leader: {type: boolean}
+    ChangeResult:
+      type: object
+      properties:
+        summary: {type: string}
+        dryRun: {type: boolean}
+        changed: {type: boolean, description: "False for a dry run, and when the change was wanted already."}
+        slots: {type: integer, description: Slots that have to move.}
+        bytes: {type: integer, format: int64, description: An estimate.}
+        seconds: {type: integer, format: int64, description: An estimate.}
+        nodes: {type: array, items: {type: string}, description: Nodes that get new replicas.}
+    Overview:
+      type: object
+      properties:
+        level: {type: integer, description: The cluster's level. Changes need 3.}
+        epoch: {type: integer, format: int64, description: Of the slot table; it rises with every move.}
+        groups:
+          type: array
+          items:
+            title: GroupOverview
+            type: object
+            properties:
+              id: {type: integer}
+              name: {type: string}
+              kind: {type: string, enum: [kv, mvcc]}
+              state: {type: string, enum: [founding, active, draining]}
+              weight: {type: integer}
+              slots: {type: integer}
+              wantedSlots: {type: integer, description: What it owns once all moves are done.}
+              keys: {type: integer, format: int64}
+              bytes: {type: integer, format: int64}
+              nodes: {type: array, items: {type: string}}
+              leader: {type: string, nullable: true}
+        nodes:
+          type: array
+          items:
+            title: NodeOverview
+            type: object
+            properties:
+              id: {type: integer}
+              name: {type: string}
+              address: {type: string}
+              zone: {type: string}
+              state: {type: string, enum: [active, draining]}
+              answers: {type: boolean}
+              groups: {type: array, items: {type: string}}
+              leaders: {type: integer, description: How many groups it leads.}
+              diskFreeBytes: {type: integer, format: int64}
+        progress: {$ref: "#/components/schemas/Progress"}
+    Progress:
+      type: object
+      properties:
+        done: {type: boolean, description: Whether the cluster is as it is wanted.}
+        slotsTotal: {type: integer, description: Slots that had to move after the last change.}
+        slotsLeft: {type: integer}
+        bytesLeft: {type: integer, format: int64, description: An estimate.}
+        secondsLeft: {type: integer, format: int64, description: An estimate.}
+        moves:
+          type: array
+          items:
+            title: RunningMove
+            type: object
+            properties:
+              source: {type: string}
+              target: {type: string}
+              slots: {type: integer}
+              phase: {type: string}
+              trouble: {type: string, description: "Why it waits, or why its last attempt failed; empty when neither."}
+        steps: {type: array, items: {type: string}, description: What runs or waits apart from moves of slots.}

@@ -58,6 +58,13 @@ final class AccessTableTest {
       POST /api/access       log-in no     no     no     no       no       yes
       POST /api/step-down    log-in no     no     no     no       yes      yes
       POST /api/chaos        log-in no     no     no     no       yes      yes
+      GET /api/groups        log-in no     no     no     yes      yes      yes
+      POST /api/groups       log-in no     no     no     no       yes      yes
+      DELETE /api/groups/{name} log-in no     no     no     no       yes      yes
+      PUT /api/groups/{name}/weight log-in no     no     no     no       yes      yes
+      GET /api/nodes         log-in no     no     no     yes      yes      yes
+      DELETE /api/nodes/{name} log-in no     no     no     no       yes      yes
+      POST /api/nodes/{name}/resume log-in no     no     no     no       yes      yes
       """;
 
   /** Bodies of requests that would be refused before their keys are looked at. */

@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.control.cluster.AdminNodeCalls;
+import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.view.ClusterWatch;
@@ -34,11 +36,13 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("test-timer");
   private final KvService kv;
   private final ClusterWatch watch;
+  final FakeMeta meta;
   volatile boolean silent;
   volatile boolean transferSucceeds = true;
 
   FakeOperator(KvService kv) {
     this.kv = kv;
+    this.meta = new FakeMeta(kv.layout());
     watch =
         new ClusterWatch(
             kv, monitor(), timer, System::currentTimeMillis, () -> () -> Traffic.NONE, _ -> {});
@@ -48,13 +52,17 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
     return new ClusterMonitor(this, System::currentTimeMillis, Duration.ofSeconds(1), false);
   }
 
+  private ClusterOperations operations() {
+    return new ClusterOperations(meta, new AdminNodeCalls(this), System::currentTimeMillis);
+  }
+
   OperatorServices services() {
-    return new OperatorServices(this, monitor(), watch, this, "test", null, false);
+    return new OperatorServices(this, monitor(), watch, operations(), this, "test", null, false);
   }
 
   /** With fault injection disabled. */
   OperatorServices servicesWithoutChaos() {
-    return new OperatorServices(this, monitor(), watch, null, "test", null, false);
+    return new OperatorServices(this, monitor(), watch, operations(), null, "test", null, false);
   }
 
   @Override
@@ -69,6 +77,8 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
     NodeStatus.Builder status =
         NodeStatus.newBuilder()
             .setNode(node)
+            .setIncarnation(node)
+            .setDiskUsableBytes(1L << 40)
             .setUptimeMillis(1_000)
             .addReplicas(
                 ReplicaStatus.newBuilder()

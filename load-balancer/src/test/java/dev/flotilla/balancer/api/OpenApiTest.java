@@ -142,6 +142,7 @@ final class OpenApiTest {
     health();
     records();
     buttons();
+    topology();
     access();
     dashboard();
     KV.reset();
@@ -207,6 +208,36 @@ final class OpenApiTest {
     note("post /api/chaos", post("/api/chaos", "{\"action\":\"kill\",\"node\":\"n99\"}"));
     try (TestApi withoutChaos = TestApi.withoutChaos(new FakeKv(1))) {
       note("post /api/chaos", withoutChaos.call("POST", "/api/chaos", "{}"));
+    }
+  }
+
+  private void topology() {
+    KV.reset();
+    note("get /api/groups", API.call("GET", "/api/groups", ""));
+    note("get /api/nodes", API.call("GET", "/api/nodes", ""));
+    change("post /api/groups", "", "{\"name\":\"g4\"}");
+    change("post /api/groups", "", "{\"name\":\"g1\",\"kind\":\"mvcc\"}");
+    change("put /api/groups/{name}/weight", "g1", "{\"weight\":2}");
+    change("delete /api/groups/{name}", "g1", "");
+    change("put /api/groups/{name}/weight", "g1", "{\"weight\":3}");
+    change("delete /api/groups/{name}", "g2", "");
+    change("delete /api/groups/{name}", "g4", "");
+    change("delete /api/groups/{name}", "g3", "");
+    change("delete /api/nodes/{name}", "n1", "");
+    change("post /api/nodes/{name}/resume", "n1", "");
+    API.operator.silent = true;
+    change("delete /api/nodes/{name}", "n2", "");
+    API.operator.silent = false;
+  }
+
+  private void change(String operation, String name, String body) {
+    String[] words = operation.split(" ");
+    String method = words[0].toUpperCase(Locale.ROOT);
+    String[] json = {"Content-Type", WebResponse.JSON};
+    note(operation, API.call(method, words[1].replace("{name}", name), body, json));
+    note(operation, API.call(method, words[1].replace("{name}", name) + "?no=1", body, json));
+    if (!name.isEmpty()) {
+      note(operation, API.call(method, words[1].replace("{name}", "none"), body, json));
     }
   }
 

@@ -1,0 +1,55 @@
+package dev.flotilla.balancer.operator;
+
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.JsonBody;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The fields of a small JSON object, read without conversions: {@code "2"} and {@code 2.5} are no
+ * weights. A null counts as absent. Every method throws {@link HttpProblem} 400.
+ */
+final class JsonFields {
+  private final JsonNode object;
+
+  JsonFields(byte[] body, Set<String> known) {
+    object = JsonBody.tree(body);
+    for (String name : object.propertyNames()) {
+      if (!known.contains(name)) {
+        throw HttpProblem.badRequest("there is no field " + JsonBody.shortened(name));
+      }
+    }
+  }
+
+  JsonFields require(String name) {
+    if (!object.hasNonNull(name)) {
+      throw HttpProblem.badRequest("the field " + name + " is missing");
+    }
+    return this;
+  }
+
+  String text(String name, String otherwise) {
+    return has(name, JsonNode::isString, "a string") ? object.get(name).asString() : otherwise;
+  }
+
+  int number(String name, int otherwise) {
+    return has(name, JsonNode::isInt, "a whole number") ? object.get(name).asInt() : otherwise;
+  }
+
+  List<String> texts(String name) {
+    Predicate<JsonNode> isTexts =
+        list -> list.isArray() && list.valueStream().allMatch(JsonNode::isString);
+    return has(name, isTexts, "a list of strings")
+        ? object.get(name).valueStream().map(JsonNode::asString).toList()
+        : List.of();
+  }
+
+  private boolean has(String name, Predicate<JsonNode> type, String expected) {
+    if (object.hasNonNull(name) && !type.test(object.get(name))) {
+      throw HttpProblem.badRequest("the field " + name + " must be " + expected);
+    }
+    return object.hasNonNull(name);
+  }
+}

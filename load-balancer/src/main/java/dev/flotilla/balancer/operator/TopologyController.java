@@ -1,0 +1,166 @@
+package dev.flotilla.balancer.operator;
+
+import dev.flotilla.balancer.api.KvCalls;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.http.QueryString;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.cluster.ClusterEvent.Kind;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.ChangeResult;
+import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.RefusedChange;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RestController;
+
+/**
+ * Lists, adds and removes groups and nodes. A change is answered once the wanted state is stored;
+ * the lists show its progress.
+ */
+@RestController
+public final class TopologyController {
+  private static final Set<String> OPTIONS = Set.of("dry-run", "force");
+
+  private final Gate gate;
+  private final OperatorServices operator;
+
+  TopologyController(Gate gate, OperatorServices operator) {
+    this.gate = gate;
+    this.operator = operator;
+  }
+
+  @GetMapping({"/api/groups", "/api/nodes"})
+  Overview overview(WebRequest request) {
+    var _ = QueryString.parse(request.query(), Set.of());
+    return await(operations().overview());
+  }
+
+  @PostMapping("/api/groups")
+  ChangeResult addGroup(WebRequest request) {
+    Changes.requireJson(request);
+    JsonFields fields = new JsonFields(request.body(), Set.of("name", "kind", "weight", "nodes"));
+    NewGroup group =
+        new NewGroup(
+            fields.require("name").text("name", ""),
+            fields.text("kind", "kv"),
+            fields.number("weight", 0),
+            fields.texts("nodes"));
+    return change(
+        request,
+        OPTIONS,
+        "groups add " + JsonBody.shortened(group.name()),
+        options -> operations().addGroup(group, options));
+  }
+
+  @PutMapping("/api/groups/{name}/weight")
+  ChangeResult setWeight(@PathVariable("name") String name, WebRequest request) {
+    Changes.requireJson(request);
+    int weight =
+        new JsonFields(request.body(), Set.of("weight")).require("weight").number("weight", 0);
+    String text = "groups weight " + JsonBody.shortened(name) + " " + weight;
+    return change(request, OPTIONS, text, options -> operations().setWeight(name, weight, options));
+  }
+
+  @DeleteMapping("/api/groups/{name}")
+  ChangeResult removeGroup(@PathVariable("name") String name, WebRequest request) {
+    Set<String> known = Set.of("dry-run", "force", "delete-data");
+    boolean deleteData = QueryString.parse(request.query(), known).flag("delete-data");
+    String text =
+        "groups remove " + JsonBody.shortened(name) + (deleteData ? " --delete-data" : "");
+    return change(
+        request, known, text, options -> operations().removeGroup(name, deleteData, options));
+  }
+
+  @DeleteMapping("/api/nodes/{name}")
+  ChangeResult removeNode(@PathVariable("name") String name, WebRequest request) {
+    return change(
+        request,
+        OPTIONS,
+        "nodes remove " + JsonBody.shortened(name),
+        options -> operations().removeNode(name, options));
+  }
+
+  @PostMapping("/api/nodes/{name}/resume")
+  ChangeResult resumeNode(@PathVariable("name") String name, WebRequest request) {
+    return change(
+        request,
+        OPTIONS,
+        "nodes resume " + JsonBody.shortened(name),
+        options -> operations().resumeNode(name, options));
+  }
+
+  /**
+   * @param parameters those that the query may have
+   * @param text the change as the audit log names it
+   */
+  private ChangeResult change(
+      WebRequest request,
+      Set<String> parameters,
+      String text,
+      Function<ChangeOptions, CompletableFuture<ChangeResult>> change) {
+    QueryString query = QueryString.parse(request.query(), parameters);
+    ChangeOptions options = new ChangeOptions(query.flag("dry-run"), query.flag("force"));
+    if (options.dryRun()) {
+      return await(change.apply(options));
+    }
+    Changes.requireAudit(gate);
+    String audited = text + (options.force() ? " --force" : "");
+    ChangeResult result;
+    try {
+      result = await(change.apply(options));
+    } catch (HttpProblem problem) {
+      gate.audit().admin(request.caller(), audited, problem.detail());
+      throw problem;
+    }
+    gate.audit().admin(request.caller(), audited, result.summary());
+    if (result.changed()) {
+      operator.watch().report(Kind.TOPOLOGY, Severity.INFO, null, null, result.summary());
+    }
+    return result;
+  }
+
+  private ClusterOperations operations() {
+    ClusterOperations operations = operator.operations();
+    if (operations == null) {
+      throw HttpProblem.conflict("this cluster has no group meta, so its groups are fixed");
+    }
+    return operations;
+  }
+
+  private static <T> T await(CompletableFuture<T> future) {
+    var _ = KvCalls.await(future.handle((_, _) -> true));
+    try {
+      return future.join();
+    } catch (CompletionException e) {
+      throw switch (e.getCause()) {
+        case RefusedChange refused -> problem(refused);
+        case MetaException meta when meta.isUnknown() ->
+            HttpProblem.unconfirmed(String.valueOf(meta.getMessage()));
+        case MetaException meta -> HttpProblem.unavailable(String.valueOf(meta.getMessage()));
+        case null, default -> e;
+      };
+    }
+  }
+
+  private static HttpProblem problem(RefusedChange refused) {
+    String reason = String.valueOf(refused.getMessage());
+    return switch (refused.kind()) {
+      case INVALID -> HttpProblem.badRequest(reason);
+      case NOT_FOUND -> HttpProblem.notFound(reason);
+      case CONFLICT -> HttpProblem.conflict(reason);
+    };
+  }
+}

@@ -1,0 +1,133 @@
+package dev.flotilla.balancer.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.state.ClusterState;
+import java.net.http.HttpResponse;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** {@code /api/groups} and {@code /api/nodes}, over the real operations. */
+final class TopologyApiTest {
+  private static final TestApi API = new TestApi(new FakeKv(3), TestApi.LIMITS).started();
+  private static final FakeMeta META = API.operator.meta;
+  private static final ClusterState FOUNDED = META.state;
+
+  @BeforeEach
+  void reset() {
+    META.state = FOUNDED;
+    META.readFailure = null;
+    META.commitFailure = null;
+  }
+
+  @AfterAll
+  static void close() {
+    API.close();
+  }
+
+  private static HttpResponse<String> call(String method, String path, String body) {
+    return API.call(method, path, body.replace('\'', '"'), "Content-Type", "application/json");
+  }
+
+  private static JsonNode json(int status, String method, String path, String body) {
+    HttpResponse<String> answer = call(method, path, body);
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
+    return JsonMapper.shared().readTree(answer.body());
+  }
+
+  @Test
+  void anAddedGroupIsListedWithItsProgressAndAudited() {
+    String group = "{'name':'g4','weight':2,'nodes':['n1','n4','n7']}";
+    JsonNode added = json(200, "POST", "/api/groups", group);
+    assertThat(added.path("changed").asBoolean()).isTrue();
+    assertThat(added.path("nodes").toString()).isEqualTo("[\"n1\",\"n4\",\"n7\"]");
+
+    JsonNode listed = json(200, "GET", "/api/groups", "");
+    assertThat(listed.at("/groups/3/name").asString()).isEqualTo("g4");
+    assertThat(listed.at("/groups/3/weight").asInt()).isEqualTo(2);
+    assertThat(listed.at("/progress/done").asBoolean()).isFalse();
+    assertThat(listed.at("/progress/slotsLeft").asInt())
+        .isPositive()
+        .isEqualTo(added.path("slots").asInt());
+    assertThat(json(200, "POST", "/api/groups", group).path("changed").asBoolean()).isFalse();
+    await().until(() -> API.audit.stream().anyMatch(line -> line.contains("Add g4 on n1, n4, n7")));
+  }
+
+  @Test
+  void aDryRunChangesNothing() {
+    for (String[] change :
+        new String[][] {
+          {"POST", "/api/groups", "{'name':'g4'}"},
+          {"PUT", "/api/groups/g1/weight", "{'weight':3}"},
+          {"DELETE", "/api/groups/g2", ""},
+          {"DELETE", "/api/nodes/n1", ""}
+        }) {
+      JsonNode result = json(200, change[0], change[1] + "?dry-run=true", change[2]);
+      assertThat(result.path("dryRun").asBoolean()).isTrue();
+      // A misspelt dry run must not be taken for the real thing.
+      for (String query : new String[] {"?dryrun=true", "?dry-run", "?dry-run=1"}) {
+        json(400, change[0], change[1] + query, change[2]);
+      }
+      assertThat(META.state).isSameAs(FOUNDED);
+    }
+  }
+
+  @Test
+  void aNodeIsRemovedAndKept() {
+    json(200, "DELETE", "/api/nodes/n1", "");
+    assertThat(json(200, "GET", "/api/nodes", "").at("/nodes/0/state").asString())
+        .isEqualTo("draining");
+    json(200, "POST", "/api/nodes/n1/resume", "");
+    assertThat(json(200, "GET", "/api/nodes", "").at("/nodes/0/state").asString())
+        .isEqualTo("active");
+  }
+
+  @Test
+  void aRefusalNamesItsReason() {
+    json(200, "DELETE", "/api/groups/g1", "");
+    json(200, "DELETE", "/api/groups/g2", "");
+    JsonNode refused = json(409, "DELETE", "/api/groups/g3", "");
+    assertThat(refused.path("detail").asString()).contains("last group");
+    assertThat(refused.path("outcome").asString()).isEqualTo("not_applied");
+    json(404, "DELETE", "/api/groups/g9", "");
+    await().until(() -> API.audit.stream().anyMatch(line -> line.contains("last group")));
+  }
+
+  @Test
+  void aWrongBodyIsRefusedAndNamed() {
+    for (String[] wrong :
+        new String[][] {
+          {"{}", "name is missing"},
+          {"[]", "JSON object"},
+          {"", "JSON object"},
+          {"{'name':4}", "name must be a string"},
+          {"{'name':'g4','weight':'2'}", "weight must be a whole number"},
+          {"{'name':'g4','weight':2.5}", "weight must be a whole number"},
+          {"{'name':'g4','weight':4294967297}", "weight must be a whole number"},
+          {"{'name':'g4','nodes':'n1'}", "nodes must be a list"},
+          {"{'name':'g4','wieght':2}", "no field wieght"},
+          {"{'name':'g4','name':'g5'}", "JSON"},
+          {"{'name':'g4'}{}", "JSON"},
+          {"{'name':'g4','kind':'sql'}", "kv or mvcc"}
+        }) {
+      assertThat(json(400, "POST", "/api/groups", wrong[0]).path("detail").asString())
+          .contains(wrong[1]);
+    }
+    assertThat(META.state).isSameAs(FOUNDED);
+  }
+
+  @Test
+  void withoutMetaTheAnswerSaysWhetherTheChangeMayBeStored() {
+    META.commitFailure = new MetaException(true, "no answer in time");
+    assertThat(json(503, "DELETE", "/api/groups/g1", "").path("outcome").asString())
+        .isEqualTo("unknown");
+    META.readFailure = new MetaException(false, "no leader");
+    assertThat(json(503, "DELETE", "/api/groups/g1", "").path("outcome").asString())
+        .isEqualTo("not_applied");
+  }
+}
