@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.commands;
 
+import dev.flotilla.launcher.topology.NodesCommand;
+import dev.flotilla.launcher.topology.GroupsCommand;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
@@ -56,7 +58,7 @@ public final class CommandTree {
           """
           up start stop restart logs node init balancer
           get set delete scan cas incr batch lock elect watch export import
-          status watch-cluster health step-down verify demo completion members access cert
+          status watch-cluster health step-down verify demo completion groups nodes members access cert
           chaos bench simulate\
           """
               .split("\\s+"));
@@ -117,6 +119,8 @@ public final class CommandTree {
       case "step-down" -> withHelp(annotated(new StepDownCommand(terminal)));
       case "demo" -> withHelp(annotated(new DemoCommand(terminal)));
       case "completion" -> withHelp(annotated(new CompletionCommand(terminal)));
+      case "groups" -> withHelp(annotated(new GroupsCommand(terminal)));
+      case "nodes" -> withHelp(annotated(new NodesCommand(terminal)));
       case "members" -> withHelp(annotated(new MembersCommand(terminal)));
       case "access" -> withHelp(annotated(new AccessCommand(terminal)));
       case "cert" -> withHelp(annotated(new CertCommand(terminal)));

@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
       "  flotilla get greeting",
       "  flotilla status                   leaders and replication lag",
       "  flotilla demo                     a guided tour: a leader dies, nothing is lost",
-      "  flotilla members --help           add, remove or replace nodes",
+      "  flotilla groups add g4            grow the running cluster",
       "",
       "Every command has --help. Exit codes: 0 done, 1 failed, 2 usage, 3 not found,",
       "4 compare failed, 5 no quorum, 70 storage failure, 78 bad configuration, 130 second Ctrl-C."

@@ -154,6 +154,10 @@ public final class HttpApi {
     return send("POST", path, JSON, utf8(Json.text(body)));
   }
 
+  public Response put(String path, Map<String, ? extends @Nullable Object> body) {
+    return send("PUT", path, JSON, utf8(Json.text(body)));
+  }
+
   public Response send(String method, String path) {
     return send(method, path, Map.of(), EMPTY_BODY);
   }

@@ -23,10 +23,10 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "demo",
     description = {
-      "A guided tour of about half a minute: a leader dies, nothing is lost.",
+      "A guided tour of about a minute: a leader dies, the cluster grows, nothing is lost.",
       "Starts ten processes on separate ports, writes keys, and kills a leader with kill -9.",
-      "Measures the failover, checks the keys, restarts the node and compares all replicas. Then",
-      "stops the cluster and deletes its data."
+      "Measures the failover, checks the keys, restarts the node and compares all replicas. Adds",
+      "a group under load. Then stops the cluster and deletes its data."
     },
     footer = {
       "  flotilla demo",

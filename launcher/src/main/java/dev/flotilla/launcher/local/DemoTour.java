@@ -1,5 +1,11 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.launcher.topology.GroupsCommand;
+import dev.flotilla.launcher.topology.ChangeDisplay;
+import dev.flotilla.launcher.topology.TopologyApi;
 import dev.flotilla.balancer.operator.LocalNodes.Action;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
 import dev.flotilla.control.cluster.ClusterView;
@@ -29,6 +35,7 @@ final class DemoTour {
   private static final long POLL_MILLIS = 100;
   private static final int KEYS = 300;
   private static final String KEY = "greeting";
+  private static final String NEW_GROUP = "g4";
 
   private final Terminal terminal;
   private final Path directory;
@@ -65,7 +72,14 @@ final class DemoTour {
       long writeMillis,
       long nextWriteMillis,
       long caughtUpMillis,
-      List<StateComparison.Verdict> replicas) {}
+      List<StateComparison.Verdict> replicas,
+      Growth growth) {}
+
+  /**
+   * @param slots that moved to the new group
+   * @param requests sent meanwhile
+   */
+  record Growth(String group, int slots, long millis, long requests, long failed) {}
 
   /**
    * Runs all steps.
@@ -145,6 +159,8 @@ final class DemoTour {
       }
     }
     table();
+    Growth growth = grow();
+
     step("The end", "Ctrl-C in the terminal of flotilla up");
     return new Findings(
         KEYS,
@@ -155,7 +171,30 @@ final class DemoTour {
         writeMillis,
         nextWriteMillis,
         caughtUpMillis,
-        comparison.verdicts());
+        comparison.verdicts(),
+        growth);
+  }
+
+  private Growth grow() throws InterruptedException {
+    step("A fourth group takes its share, while clients count", "flotilla groups add " + NEW_GROUP);
+    TopologyApi api = new TopologyApi(client);
+    long startNanos = System.nanoTime();
+    try (DemoLoad load = new DemoLoad(client)) {
+      int slots = api.addGroup(NewGroup.named(NEW_GROUP), ChangeOptions.DEFAULT).slots();
+      Overview after =
+          new ChangeDisplay(terminal, api).await(terminal, ChangeDisplay::slotsAreSettled);
+      long millis = millisSince(startNanos);
+      DemoLoad.Result result = load.finish();
+      terminal.line(
+          "%d slots moved in %d ms. Of %d increments meanwhile %d failed; the counters add up to %d."
+              .formatted(slots, millis, result.requests(), result.failed(), result.counted()));
+      terminal.line();
+      terminal.line(GroupsCommand.text(terminal, after));
+      if (result.failed() == 0 && result.counted() != result.requests()) {
+        throw CommandFailure.failed("The counters are wrong.", "");
+      }
+      return new Growth(NEW_GROUP, slots, millis, result.requests(), result.failed());
+    }
   }
 
   private void step(String what, String command) {

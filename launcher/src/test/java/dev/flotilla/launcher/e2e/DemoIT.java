@@ -33,6 +33,9 @@ class DemoIT {
       assertThat(group.path("same")).as(group.toString()).hasSize(3);
       assertThat(group.path("differing")).as(group.toString()).isEmpty();
     }
+    assertThat(found.at("/growth/slots").asInt()).isBetween(3_500, 4_700);
+    assertThat(found.at("/growth/requests").asLong()).isPositive();
+    assertThat(found.at("/growth/failed").asLong(-1)).isZero();
     // A process that outlived the demo would still hold its ports.
     Preflight.requireFreePorts(new LocalLayout(port, 3, 3).config("demo", Path.of("")));
   }

@@ -1,0 +1,68 @@
+package dev.flotilla.launcher.local;
+
+import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.data.HttpApi;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Clients that count without pause, so that a lost or doubled write shows in the sums. */
+final class DemoLoad implements AutoCloseable {
+  private static final int CLIENTS = 4;
+  private static final int COUNTERS = 100;
+
+  private final HttpApi balancer;
+  private final List<Thread> clients = new ArrayList<>();
+  private final AtomicLong sent = new AtomicLong();
+  private final AtomicLong failed = new AtomicLong();
+  private volatile boolean running = true;
+
+  /**
+   * @param counted the sum of all counters, read afterwards
+   */
+  record Result(long requests, long failed, long counted) {}
+
+  DemoLoad(HttpApi balancer) {
+    this.balancer = balancer;
+    for (int i = 0; i < CLIENTS; i++) {
+      clients.add(Thread.ofPlatform().daemon().name("demo-client-" + i).start(this::count));
+    }
+  }
+
+  private void count() {
+    while (running) {
+      try {
+        add(sent.getAndIncrement() % COUNTERS, 1);
+      } catch (CommandFailure e) {
+        failed.incrementAndGet();
+      }
+    }
+  }
+
+  private void add(long counter, int delta) {
+    balancer.send("POST", HttpApi.keyPath(key(counter), "add", delta)).orFail(key(counter));
+  }
+
+  private static String key(long counter) {
+    return "count/" + counter;
+  }
+
+  Result finish() throws InterruptedException {
+    close();
+    for (Thread client : clients) {
+      client.join();
+    }
+    long counted = 0;
+    for (long counter = 0; counter < Math.min(COUNTERS, sent.get()); counter++) {
+      counted +=
+          Long.parseLong(new String(balancer.read(key(counter)).body(), StandardCharsets.UTF_8));
+    }
+    return new Result(sent.get(), failed.get(), counted);
+  }
+
+  @Override
+  public void close() {
+    running = false;
+  }
+}

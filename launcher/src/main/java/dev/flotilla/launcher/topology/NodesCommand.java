@@ -1,0 +1,95 @@
+package dev.flotilla.launcher.topology;
+
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.data.ClientOptions;
+import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla nodes}. */
+@Command(
+    name = "nodes",
+    description = {
+      "Lists and removes nodes, while the cluster serves.",
+      "A new node registers itself when it starts: see flotilla node --help."
+    },
+    commandListHeading = "%nTo change them:%n",
+    footer = {
+      "  flotilla nodes remove n3     moves its replicas to other nodes first",
+      "  flotilla nodes resume n3     keeps it after all"
+    })
+public final class NodesCommand implements Callable<Integer> {
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  private final Terminal terminal;
+
+  public NodesCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    return list(options);
+  }
+
+  @Command(name = "list", description = "The same as flotilla nodes.")
+  int list(@Mixin ClientOptions options) {
+    Overview overview = new TopologyApi(options.client()).overview();
+    Table table = new Table("NODE", "ADDRESS", "ZONE", "STATE", ">LEADS", ">DISK FREE", "GROUPS");
+    for (Overview.Node node : overview.nodes()) {
+      table.row(
+          node.name(),
+          node.address(),
+          node.zone(),
+          node.answers() ? node.state() : new Table.Cell(node.state() + ", down", terminal::red),
+          node.answers() ? node.leaders() : "",
+          node.answers() ? Amounts.bytes(node.diskFreeBytes()) : "",
+          String.join(" ", node.groups()));
+    }
+    options.print(terminal, overview, table.text(terminal) + GroupsCommand.underWay(overview));
+    return ExitCode.DONE;
+  }
+
+  @Command(
+      name = "remove",
+      description = "Moves a node's replicas to others, and removes it. It may be dead.")
+  int remove(
+      @Mixin ClientOptions options,
+      @Mixin ChangeFlags flags,
+      @Parameters(paramLabel = "NAME", description = "The node's name.") String name)
+      throws InterruptedException {
+    TopologyApi api = new TopologyApi(options.client());
+    return new ChangeDisplay(terminal, api)
+        .show(
+            api.removeNode(name, flags.options()),
+            flags,
+            options,
+            overview -> find(overview, name).filter(it -> it.state().equals("draining")).isEmpty(),
+            overview -> find(overview, name).isEmpty());
+  }
+
+  @Command(name = "resume", description = "Keeps a node that is being removed.")
+  int resume(
+      @Mixin ClientOptions options,
+      @Mixin ChangeFlags flags,
+      @Parameters(paramLabel = "NAME", description = "The node's name.") String name)
+      throws InterruptedException {
+    TopologyApi api = new TopologyApi(options.client());
+    return new ChangeDisplay(terminal, api)
+        .show(
+            api.resumeNode(name, flags.options()),
+            flags,
+            options,
+            _ -> true,
+            overview -> find(overview, name).isPresent());
+  }
+
+  private static Optional<Overview.Node> find(Overview overview, String name) {
+    return overview.nodes().stream().filter(node -> node.name().equals(name)).findFirst();
+  }
+}
