@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.lock.Contender;
 import dev.flotilla.client.lock.Contender.Step;
@@ -94,9 +95,7 @@ final class Claim implements AutoCloseable {
   }
 
   private boolean awaitChange(Step.Await await, long startNanos, Duration timeout) {
-    Watch predecessor =
-        new Watch(
-            calls, await.predecessor(), ByteString.EMPTY, await.revision(), /* sharded= */ false);
+    Watch predecessor = new Watch(calls, KeyInterval.ofKey(await.predecessor()), await.revision());
     Duration left;
     do {
       left = remaining(startNanos, timeout);

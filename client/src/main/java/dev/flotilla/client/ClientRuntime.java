@@ -1,5 +1,12 @@
 package dev.flotilla.client;
 
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.client.routing.EpochRound;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.history.DirectFeeds;
+import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
@@ -51,6 +58,9 @@ final class ClientRuntime implements AutoCloseable {
   /** Extra time for an answer after its deadline. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** For the requests of open watches, which repeat them for as long as it takes. */
+  private static final CallOptions WATCH_CALL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
+
   private final Network network;
   private final @Nullable Credentials credentials;
   private final ThreadTimer timer;
@@ -61,6 +71,7 @@ final class ClientRuntime implements AutoCloseable {
   private final Optional<MetaFollower> layout;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
+  final KeyWatches watches;
   final OpenLeases leases = new OpenLeases(this::isOwnThread);
 
   private volatile boolean closed;
@@ -90,10 +101,24 @@ final class ClientRuntime implements AutoCloseable {
             isPresent("io.micrometer.core.instrument.Metrics")
                 ? ClientMeters.global()
                 : RouterEvents.NONE);
-    this.walk = new MergingScan(router, System::nanoTime);
+    this.walk = new MergingScan(router, System::nanoTime, timer);
     this.values = new ValueReader(router, System::nanoTime);
+    TaskLoop loop = new TaskLoop(this::onLoop, environment);
+    this.watches =
+        new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
     router.warmUp();
     this.layout = MetaLayout.follow(router, environment);
+  }
+
+  /** The network has one loop, so tasks run one after another. */
+  private void onLoop(Runnable task) {
+    try {
+      network.nextLoop().execute(task);
+    } catch (RejectedExecutionException e) {
+      if (!closed) {
+        throw e;
+      }
+    }
   }
 
   private static RouterEnvironment environment(ThreadTimer timer) {
@@ -211,6 +236,7 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Names of the groups with users' keys that do not answer a probe in time. */
   List<String> unavailableGroups(CallOptions options) {
+    checkMayBlock();
     Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
     for (GroupView group : router.groups()) {
       if (!group.isMeta()) {
@@ -224,9 +250,31 @@ final class ClientRuntime implements AutoCloseable {
     return List.copyOf(failed.keySet());
   }
 
-  /** The groups of the sharded store. */
-  List<Integer> shards() {
-    return router.layout().kvGroups();
+  /**
+   * The position of a watch on sharded keys that begins now.
+   *
+   * @throws NotAppliedException when a group did not answer in time
+   */
+  WatchPosition currentPosition(CallOptions options) {
+    checkMayBlock();
+    EpochRound<MvccAnswer> round = watches.askAllGroups(options, /* patient= */ false);
+    var _ = untilClosed(false, round.result(), _ -> round.stop());
+    EpochRound.Result<MvccAnswer> result =
+        await(
+            round.result(),
+            options,
+            _ -> {
+              round.stop();
+              return round.result().join();
+            });
+    if (result.failure() instanceof KvAnswer.Failed failed) {
+      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, failed.message());
+    }
+    if (result.answers().size() < result.layout().kvGroups().size()) {
+      throw new NotAppliedException(
+          Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
+    }
+    return KeyWatches.positionOf(result);
   }
 
   void after(long delayNanos, Runnable task) {
@@ -234,10 +282,18 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * Waits for an outcome.
+   * Call before a blocking operation sends anything, so that a refused one has no effect.
    *
    * @throws IllegalStateException on the client's own threads, where waiting would deadlock
    */
+  void checkMayBlock() {
+    if (isOwnThread()) {
+      throw new IllegalStateException(
+          "a blocking call where a future of this client completes; use thenApplyAsync or submit");
+    }
+  }
+
+  /** Waits for an outcome. */
   <T> Outcome<T> await(
       Request<T> request, CompletableFuture<Outcome<T>> outcome, CallOptions options) {
     return await(
@@ -251,6 +307,7 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Sends a request to an ordered keyspace and waits for the answer. */
   MvccAnswer await(MvccRequest request, CallOptions options) {
+    checkMayBlock();
     boolean command = request instanceof MvccRequest.Execute;
     return await(
         execute(request, options),
@@ -258,12 +315,17 @@ final class ClientRuntime implements AutoCloseable {
         message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, command, message));
   }
 
+  /** Runs and awaits several reads in a row, each of which ends by its own deadline. */
+  <T> T awaitSteps(Supplier<CompletableFuture<T>> steps, Function<String, T> unanswered) {
+    checkMayBlock();
+    return await(
+        steps.get(),
+        new CallOptions(FlotillaClientBuilder.MAX_TIMEOUT.toNanos(), null),
+        unanswered);
+  }
+
   private <T> T await(
       CompletableFuture<T> answer, CallOptions options, Function<String, T> unanswered) {
-    if (!answer.isDone() && isOwnThread()) {
-      throw new IllegalStateException(
-          "a blocking call where a future of this client completes; use thenApplyAsync or submit");
-    }
     try {
       return answer.get(options.timeoutNanos() + GRACE_NANOS, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
@@ -283,6 +345,7 @@ final class ClientRuntime implements AutoCloseable {
   public void close() {
     leases.revokeAll();
     closed = true;
+    watches.close();
     layout.ifPresent(MetaFollower::close);
     connections.close();
     pending.forEach(Pending::abandon);

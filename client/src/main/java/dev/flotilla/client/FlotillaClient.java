@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer;
@@ -7,9 +8,7 @@ import dev.flotilla.client.routing.WatchPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -277,7 +276,7 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws NotAppliedException when a group did not answer in time
    */
   public ShardedWatch watch(String prefix) {
-    return watch(prefix, Map.of());
+    return watch(prefix, cluster.currentPosition(new CallOptions(options.timeoutNanos(), null)));
   }
 
   /**
@@ -296,15 +295,11 @@ public final class FlotillaClient implements AutoCloseable {
         prefix,
         WatchPosition.parse(position)
             .orElseThrow(
-                () -> new IllegalArgumentException("not the position of a watch: " + position))
-            .entries());
+                () -> new IllegalArgumentException("not the position of a watch: " + position)));
   }
 
-  private ShardedWatch watch(String prefix, Map<Integer, Long> from) {
-    CallOptions read = new CallOptions(options.timeoutNanos(), null);
-    Map<Integer, KeyspaceCalls> groups = new TreeMap<>();
-    cluster.shards().forEach(group -> groups.put(group, new KeyspaceCalls(cluster, read, group)));
-    return new ShardedWatch(groups, prefix, from);
+  private ShardedWatch watch(String prefix, WatchPosition from) {
+    return new ShardedWatch(cluster, KeyInterval.ofPrefix(Utf8.of(prefix)), from);
   }
 
   /**
@@ -318,7 +313,7 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws UnknownOutcomeException when the request may have taken effect
    */
   public <T> T execute(Request<T> request) {
-    return cluster.await(request, submit(request), options).orElseThrow();
+    return await(request).orElseThrow();
   }
 
   /**
@@ -333,11 +328,16 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws UnknownOutcomeException when the write may have taken effect
    */
   public <T> Optional<T> execute(Conditional<T> request) {
-    Outcome<T> outcome = cluster.await(request, submit(request), options);
+    Outcome<T> outcome = await(request);
     return outcome instanceof Outcome.NotApplied<T> notApplied
             && notApplied.reason() == Outcome.Reason.CONDITION
         ? Optional.empty()
         : Optional.of(outcome.orElseThrow());
+  }
+
+  private <T> Outcome<T> await(Request<T> request) {
+    cluster.checkMayBlock();
+    return cluster.await(request, submit(request), options);
   }
 
   /**
@@ -352,6 +352,7 @@ public final class FlotillaClient implements AutoCloseable {
    *     number and the following ones.
    */
   public <T> List<Outcome<T>> executeAll(List<? extends Request<T>> requests) {
+    cluster.checkMayBlock();
     List<CompletableFuture<Outcome<T>>> submitted = new ArrayList<>(requests.size());
     List<Outcome<T>> outcomes = new ArrayList<>(requests.size());
     for (int i = 0; i < requests.size(); i++) {

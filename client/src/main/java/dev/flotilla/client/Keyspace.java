@@ -133,7 +133,7 @@ public final class Keyspace {
    * }
    */
   public Watch watch(String prefix, long revision) {
-    return Watch.ofPrefix(calls, prefix, revision, /* sharded= */ false);
+    return new Watch(calls, KeyInterval.ofPrefix(Utf8.of(prefix)), revision);
   }
 
   /**

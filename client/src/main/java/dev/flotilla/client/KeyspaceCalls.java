@@ -1,5 +1,9 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.client.history.HistoryReader;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -8,13 +12,11 @@ import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
-import dev.flotilla.proto.mvcc.v1.GetState;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
-import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
@@ -22,7 +24,6 @@ import dev.flotilla.range.RangePages;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 
 /**
  * Sends requests to one group: keyspace operations, and history reads for watches. Blocking calls
@@ -31,10 +32,6 @@ import java.util.function.Supplier;
 final class KeyspaceCalls {
   /** Pause after a request that failed at once. */
   private static final long RETRY_NANOS = 50_000_000L;
-
-  /** Supported by both kv and mvcc groups. */
-  private static final Query STATE =
-      Query.newBuilder().setState(GetState.getDefaultInstance()).build();
 
   private static final String LEASE_ENDED = "the lease has ended";
 
@@ -95,7 +92,7 @@ final class KeyspaceCalls {
 
   /** Like {@link #submit(Query)}, and waits. */
   QueryResult query(Query query) {
-    return read(query, Consistency.LINEARIZABLE, 0, false, options).result();
+    return read(query, false).result();
   }
 
   CommandResult execute(Command.Builder command) {
@@ -124,53 +121,51 @@ final class KeyspaceCalls {
     RangePages pages = new RangePages(range);
     for (Optional<RangeRequest> next = Optional.of(pages.first()); next.isPresent(); ) {
       Query query = Query.newBuilder().setRange(next.get()).build();
-      next = pages.add(read(query, Consistency.LINEARIZABLE, 0, true, options).result().getRange());
+      next = pages.add(read(query, true).result().getRange());
     }
     return pages.response();
   }
 
   /** Reads the current revision, linearizably. */
   long revision() {
-    return read(STATE, Consistency.LINEARIZABLE, 0, false, options).result().getRevision();
+    return read(HistoryReader.STATE, false).result().getRevision();
   }
 
   /**
-   * Waits until some replica has applied a log index.
+   * Reads the next events of the history, after waiting for some if the cursor is up to date.
    *
    * @return empty when there was no answer in time
    */
-  Optional<MvccAnswer.Read> await(long minIndex, long timeoutNanos) {
-    // Polls with the state query: its response is small, so many polls can wait at once.
-    CallOptions limited =
-        new CallOptions(Math.clamp(timeoutNanos, 1, options.timeoutNanos()), null);
-    return attempt(() -> read(STATE, Consistency.STALE, minIndex, false, limited));
-  }
-
-  /**
-   * Reads a page of the history from any replica that has applied a log index.
-   *
-   * @return empty when there was no answer in time
-   */
-  Optional<MvccAnswer.Read> events(ReadEvents.Builder events, long minIndex) {
-    Query query = Query.newBuilder().setEvents(events).build();
-    return attempt(() -> read(query, Consistency.STALE, minIndex, true, options));
-  }
-
-  private Optional<MvccAnswer.Read> attempt(Supplier<MvccAnswer.Read> read) {
-    try {
-      return Optional.of(read.get());
-    } catch (NotAppliedException e) {
-      if (mayRetry(e)) {
-        return Optional.empty();
+  Optional<HistoryReader.Batch> history(Cursor from, KeyInterval keys, long waitNanos) {
+    HistoryReader reader = new HistoryReader(cluster::execute, group, options);
+    CallOptions wait = new CallOptions(Math.clamp(waitNanos, 1, options.timeoutNanos()), null);
+    HistoryReader.Result result =
+        cluster.awaitSteps(
+            () -> reader.next(from, keys, false, wait),
+            message ->
+                new HistoryReader.Unanswered(
+                    KvAnswer.Failed.unanswered(group, 0, FailureCode.TIMEOUT, false, message)));
+    return switch (result) {
+      case HistoryReader.Batch batch -> Optional.of(batch);
+      case HistoryReader.Compacted gone ->
+          throw new NotAppliedException(Outcome.Reason.INVALID, historyGone(gone.oldest().next()));
+      case HistoryReader.Unanswered none -> {
+        FlotillaException failure = unanswered(none.failure());
+        if (!mayRetry(failure)) {
+          throw failure;
+        }
+        yield Optional.empty();
       }
-      throw e;
-    }
+    };
   }
 
-  private MvccAnswer.Read read(
-      Query query, Consistency consistency, long minIndex, boolean large, CallOptions limited) {
-    MvccRequest request = new MvccRequest.Read(group, query, consistency, minIndex, large);
-    return switch (cluster.await(request, limited)) {
+  private static String historyGone(long oldest) {
+    return "the history before revision " + oldest + " is gone";
+  }
+
+  private MvccAnswer.Read read(Query query, boolean large) {
+    MvccRequest request = new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, large);
+    return switch (cluster.await(request, options)) {
       case MvccAnswer.Read read -> {
         QueryResult result = read.result();
         check(result.getStatus(), result.getMessage(), result.getCompactRevision());
@@ -185,7 +180,7 @@ final class KeyspaceCalls {
         switch (status) {
           case STATUS_OK -> "";
           case STATUS_LEASE_NOT_FOUND -> LEASE_ENDED;
-          case STATUS_COMPACTED -> "the history before revision " + compactRevision + " is gone";
+          case STATUS_COMPACTED -> historyGone(compactRevision);
           default -> message.isEmpty() ? status.name() : message;
         };
     if (!reason.isEmpty()) {

@@ -1,24 +1,23 @@
 package dev.flotilla.client;
 
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.Event;
+import java.util.Optional;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.WatchPosition;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches sharded keys. Delivers each change of a key once and in order, including deletes and
- * expiry. Changes of different keys may be reordered. Closing is optional, because pending polls
- * time out. Not thread-safe.
+ * expiry, also when the key moves to another group. Changes of different keys may be reordered.
+ * Closing is optional, because a watch that is not asked stops polling. Not thread-safe.
  *
  * {@snippet :
  * ShardedWatch watch = client.watch("user:");
@@ -30,44 +29,21 @@ import org.jspecify.annotations.Nullable;
  * }
  */
 public final class ShardedWatch implements AutoCloseable {
-  /** Limits how long a poll continues after the last call of {@link #next}. */
-  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
+  private final ClientRuntime cluster;
+  private final KeyInterval keys;
+  private volatile WatchPosition position;
 
-  private static final class GroupWatch {
-    final Watch watch;
+  /** Null until the first call of {@link #next}, and after reading has stopped. */
+  private volatile @Nullable Reading reading;
 
-    /** The position after the last returned change. */
-    long next;
+  private volatile boolean closed;
 
-    /** The pending poll for the group's next changes; null = none. */
-    @Nullable CompletableFuture<List<Change>> poll;
+  private record Reading(KeyWatch watch, ChangeBuffer buffer) {}
 
-    GroupWatch(Watch watch) {
-      this.watch = watch;
-      this.next = watch.revision();
-    }
-
-    CompletableFuture<List<Change>> ensurePolling(Executor polls) {
-      if (poll == null) {
-        poll = CompletableFuture.supplyAsync(() -> watch.next(POLL_TIMEOUT), polls);
-      }
-      return poll;
-    }
-  }
-
-  private final Map<Integer, GroupWatch> parts = new TreeMap<>();
-  private final ExecutorService polls = Executors.newVirtualThreadPerTaskExecutor();
-
-  /**
-   * @param groups requests to the groups, by id
-   * @param from where to begin; groups without a position begin now
-   */
-  ShardedWatch(Map<Integer, KeyspaceCalls> groups, String prefix, Map<Integer, Long> from) {
-    groups.forEach((group, calls) -> {
-      Long given = from.get(group);
-      long next = given == null ? calls.revision() + 1 : given;
-      parts.put(group, new GroupWatch(Watch.ofPrefix(calls, prefix, next, /* sharded= */ true)));
-    });
+  ShardedWatch(ClientRuntime cluster, KeyInterval keys, WatchPosition from) {
+    this.cluster = cluster;
+    this.keys = keys;
+    this.position = from;
   }
 
   /**
@@ -79,9 +55,7 @@ public final class ShardedWatch implements AutoCloseable {
    * }
    */
   public String position() {
-    TreeMap<Integer, Long> entries = new TreeMap<>();
-    parts.forEach((group, part) -> entries.put(group, part.next));
-    return new WatchPosition(entries).toString();
+    return position.toString();
   }
 
   /**
@@ -93,46 +67,80 @@ public final class ShardedWatch implements AutoCloseable {
    *
    * @return empty when none was seen in time
    * @throws NotAppliedException with the reason {@code INVALID} when changes since {@link
-   *     #position} have been compacted: start a new watch, then list the keys. With {@code
-   *     UNAVAILABLE} when the thread is interrupted, or the watch or the client is closed
+   *     #position} are gone, or the position is of another cluster: start a new watch, then list
+   *     the keys. With {@code UNAVAILABLE} when the thread is interrupted, or the watch or the
+   *     client is closed
    */
   public List<Change> next(Duration timeout) {
-    if (polls.isShutdown()) {
-      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "the watch is closed");
-    }
+    cluster.checkMayBlock();
     long startNanos = System.nanoTime();
     while (true) {
-      CompletableFuture<?>[] pending =
-          parts.values().stream()
-              .map(part -> part.ensurePolling(polls))
-              .toArray(CompletableFuture[]::new);
-      long leftNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
-      try {
-        CompletableFuture.anyOf(pending).get(Math.max(0, leftNanos), TimeUnit.NANOSECONDS);
-      } catch (TimeoutException e) {
-        return List.of();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
+      if (closed || cluster.isClosed()) {
+        throw new NotAppliedException(
+            Outcome.Reason.UNAVAILABLE, closed ? "the watch is closed" : "the client was closed");
+      }
+      Reading now = read();
+      long leftNanos = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - startNanos);
+      boolean inTime = await(now.buffer.news(), leftNanos);
+      ChangeBuffer.Taken taken = now.buffer.take();
+      position = taken.position();
+      if (taken.loss() != null || taken.ended()) {
+        stop();
+      } else {
+        now.watch.resume();
+      }
+      if (!taken.changes().isEmpty()) {
+        return taken.changes().stream().map(ShardedWatch::change).toList();
+      }
+      if (taken.loss() != null) {
+        throw new NotAppliedException(Outcome.Reason.INVALID, taken.loss());
+      }
+      if (Thread.currentThread().isInterrupted()) {
         throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while waiting");
-      } catch (ExecutionException e) {
-        // Rethrown below by take().
       }
-      List<Change> changes = new ArrayList<>();
-      for (GroupWatch part : parts.values()) {
-        if (part.poll != null
-            && part.poll.isDone()
-            && (changes.isEmpty() || !part.poll.isCompletedExceptionally())) {
-          changes.addAll(take(part, part.poll));
-        }
-      }
-      if (!changes.isEmpty()) {
-        return changes;
+      if (!inTime) {
+        return List.of();
       }
     }
   }
 
+  private Reading read() {
+    Reading now = reading;
+    if (now == null) {
+      ChangeBuffer buffer = new ChangeBuffer(position, System::nanoTime);
+      now = new Reading(cluster.watches.watch(keys, Optional.of(position), buffer), buffer);
+      reading = now;
+      now.watch.start();
+    }
+    return now;
+  }
+
+  /** Returns false after the timeout or an interrupt, whose flag stays set. */
+  private boolean await(CompletableFuture<Void> news, long timeoutNanos) {
+    cluster.endWithClient(news);
+    try {
+      news.get(Math.max(0, timeoutNanos), TimeUnit.NANOSECONDS);
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (TimeoutException e) {
+      return false;
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a watch failed", e);
+    }
+  }
+
   /**
-   * Stops polling the groups now, instead of up to 30 s later. {@link #position} stays valid.
+   * In a group with slots, an event's revision is a log index and its version the key's revision.
+   */
+  private static Change change(Event event) {
+    KeyValue kv = event.getKv();
+    return Watch.change(event, kv.toBuilder().setModRevision(kv.getVersion()).build());
+  }
+
+  /**
+   * Stops polling the groups now, instead of up to 40 s later. {@link #position} stays valid.
    *
    * {@snippet :
    * try (ShardedWatch watch = client.watch("user:")) {
@@ -142,17 +150,16 @@ public final class ShardedWatch implements AutoCloseable {
    */
   @Override
   public void close() {
-    polls.shutdownNow();
+    closed = true;
+    stop();
   }
 
-  private static List<Change> take(GroupWatch part, CompletableFuture<List<Change>> poll) {
-    part.poll = null;
-    if (poll.isCompletedExceptionally()) {
-      throw poll.exceptionNow() instanceof FlotillaException failure
-          ? failure
-          : new IllegalStateException("a watch failed", poll.exceptionNow());
+  private void stop() {
+    Reading now = reading;
+    reading = null;
+    if (now != null) {
+      now.watch.close();
+      now.buffer.ended();
     }
-    part.next = part.watch.revision();
-    return poll.resultNow();
   }
 }

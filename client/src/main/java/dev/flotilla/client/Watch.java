@@ -1,16 +1,13 @@
 package dev.flotilla.client;
 
-import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.Event.EventType;
-import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.range.KeyInterval;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -31,29 +28,13 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Watch {
   private final KeyspaceCalls calls;
-  private final ByteString key;
-  private final ByteString rangeEnd;
-  private final boolean sharded;
-  private long revision;
+  private final KeyInterval keys;
+  private Cursor cursor;
 
-  /** Highest log index read so far. A replica must apply it before answering. */
-  private long index;
-
-  /**
-   * @param sharded whether the group is of the sharded store, whose changes carry per-key revisions
-   */
-  Watch(KeyspaceCalls calls, ByteString key, ByteString rangeEnd, long revision, boolean sharded) {
+  Watch(KeyspaceCalls calls, KeyInterval keys, long revision) {
     this.calls = calls;
-    this.sharded = sharded;
-    this.key = key;
-    this.rangeEnd = rangeEnd;
-    this.revision = revision;
-  }
-
-  static Watch ofPrefix(KeyspaceCalls calls, String prefix, long revision, boolean sharded) {
-    ByteString bytes = Utf8.of(prefix);
-    return new Watch(
-        calls, KeyInterval.firstOf(bytes), KeyInterval.afterPrefix(bytes), revision, sharded);
+    this.keys = keys;
+    this.cursor = new Cursor(revision, 0, false);
   }
 
   /**
@@ -65,7 +46,7 @@ public final class Watch {
    * }
    */
   public long revision() {
-    return revision;
+    return cursor.next();
   }
 
   /**
@@ -82,53 +63,27 @@ public final class Watch {
    */
   public List<Change> next(Duration timeout) {
     long startNanos = System.nanoTime();
-    List<Event> events = new ArrayList<>();
-    int offset = 0;
-    boolean upToDate = false;
-    while (true) {
-      if (!upToDate) {
-        Optional<MvccAnswer.Read> answer = calls.events(from(offset), index);
-        if (answer.isPresent()) {
-          EventPage page = answer.get().result().getEvents();
-          events.addAll(page.getEventsList());
-          offset = page.getNextOffset();
-          if (offset != 0) {
-            continue; // the rest of the revision
-          }
-          index = Math.max(index, answer.get().index());
-          revision = Math.max(revision, page.getNextRevision());
-          if (!events.isEmpty()) {
-            return events.stream().map(this::change).toList();
-          }
-          upToDate = revision > answer.get().result().getRevision();
+    // Reads once without waiting, so that even a timeout of zero returns what has happened.
+    cursor = cursor.at(cursor.next());
+    Duration left = timeout;
+    do {
+      Optional<HistoryReader.Batch> batch =
+          calls.history(cursor, keys, TimeUnit.NANOSECONDS.convert(left));
+      if (batch.isPresent()) {
+        cursor = batch.get().cursor();
+        if (!batch.get().events().isEmpty()) {
+          return batch.get().events().stream().map(event -> change(event, event.getKv())).toList();
         }
       }
-      Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
-      if (!left.isPositive()) {
-        return List.of(); // the next call rereads a partly read revision
-      }
-      if (upToDate) {
-        Optional<MvccAnswer.Read> applied =
-            calls.await(index + 1, TimeUnit.NANOSECONDS.convert(left));
-        index = applied.map(MvccAnswer.Read::index).orElse(index);
-        upToDate = applied.isEmpty() || applied.get().result().getRevision() < revision;
-      }
-    }
+      left = timeout.minusNanos(System.nanoTime() - startNanos);
+    } while (left.isPositive());
+    return List.of();
   }
 
-  private ReadEvents.Builder from(int offset) {
-    return ReadEvents.newBuilder()
-        .setRevision(revision)
-        .setOffset(offset)
-        .setKey(key)
-        .setRangeEnd(rangeEnd);
-  }
-
-  private Change change(Event event) {
-    KeyValue kv = event.getKv();
-    if (sharded) {
-      kv = kv.toBuilder().setModRevision(kv.getVersion()).build();
-    }
+  /**
+   * @param kv the event's, with the revision that users see
+   */
+  static Change change(Event event, KeyValue kv) {
     return event.getType() == EventType.DELETE
         ? new Change.Deleted(kv.getKey().toString(StandardCharsets.UTF_8), kv.getModRevision())
         : new Change.Put(new KeyspaceEntry(kv));

@@ -144,7 +144,7 @@ public final class BalancerServer implements AutoCloseable {
         new AccessControl(
             access(options, router, environment, closers), jwt(options.jwt(), closers));
     Gate gate = new Gate(router, options.limits(), access, audit, registry);
-    KeyFeeds feeds = new KeyFeeds(router, cluster.groups(), environment, network.nextLoop());
+    KeyFeeds feeds = new KeyFeeds(router, router, environment, network.nextLoop());
     OperatorServices operator =
         new OperatorServices(
             admin,

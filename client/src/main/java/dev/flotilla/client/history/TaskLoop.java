@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
  * @param executor runs tasks one after another
  */
 public record TaskLoop(Executor executor, RouterEnvironment environment) implements Executor {
-  public static final long RETRY_NANOS = 50_000_000L;
+  private static final long RETRY_NANOS = 50_000_000L;
 
   @Override
   public void execute(Runnable task) {
@@ -29,6 +29,15 @@ public record TaskLoop(Executor executor, RouterEnvironment environment) impleme
   /** Runs a task after a short pause. */
   public void retry(Runnable task) {
     after(RETRY_NANOS, task);
+  }
+
+  /** Like {@link #retry}, but without a pause after an attempt that was long, such as a poll. */
+  public void retrySince(long startNanos, Runnable task) {
+    if (nanoTime() - startNanos > RETRY_NANOS) {
+      task.run();
+    } else {
+      retry(task);
+    }
   }
 
   /** Like {@code whenCompleteAsync}, but an exception of the action reaches the loop's log. */

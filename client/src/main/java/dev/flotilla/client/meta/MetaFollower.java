@@ -1,5 +1,9 @@
 package dev.flotilla.client.meta;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.client.history.HistoryReader;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvRequest.Consistency;
@@ -10,12 +14,10 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.Event.EventType;
-import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangePages;
@@ -40,18 +42,15 @@ public final class MetaFollower implements AutoCloseable {
   private static final CallOptions INITIAL_READ =
       new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
-  /** After this timeout the poll is repeated, because the replica may be partitioned. */
-  private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
-
-  /** A cheap query that returns the replica's index and revision. */
-  private static final Query REVISION_QUERY =
-      Query.newBuilder()
-          .setRange(
-              RangeRequest.newBuilder().setKey(KeyInterval.UNBOUNDED).setCountOnly(true).build())
-          .build();
+  /**
+   * After this timeout the poll is repeated, because the replica may be partitioned. Requests whose
+   * slot has moved wait for it.
+   */
+  private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(2), null);
 
   private final MvccService service;
   private final int group;
+  private final HistoryReader history;
   private final RouterEnvironment environment;
   private final ByteString start;
   private final ByteString end;
@@ -63,11 +62,8 @@ public final class MetaFollower implements AutoCloseable {
   // No lock needed: one request is in flight at a time, and only its callback uses these fields.
   private SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
 
-  /** The first revision that the copy does not have; 0 = there is no copy. */
-  private long next;
-
-  /** Highest log index read so far. A replica must apply it before answering. */
-  private long index;
+  /** At the first revision that the copy does not have; at 0 = there is no copy. */
+  private Cursor cursor = new Cursor(0, 0, false);
 
   /** Whether the initial read may be stale. Toggled on each retry, in case there is no leader. */
   private boolean anyReplica;
@@ -80,6 +76,7 @@ public final class MetaFollower implements AutoCloseable {
       Consumer<MetaCopy> onCopy) {
     this.service = service;
     this.group = group;
+    this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
     this.environment = environment;
     this.start = KeyInterval.firstOf(prefix);
     this.end = KeyInterval.afterPrefix(prefix);
@@ -88,77 +85,78 @@ public final class MetaFollower implements AutoCloseable {
   }
 
   void begin() {
-    if (next == 0) {
+    if (cursor.next() == 0) {
       RangePages pages =
           new RangePages(RangeRequest.newBuilder().setKey(start).setRangeEnd(end).build());
       readAll(pages, pages.first());
     } else {
-      readHistory(0);
+      readHistory();
     }
   }
 
   private void readAll(RangePages pages, RangeRequest page) {
     Query query = Query.newBuilder().setRange(page).build();
     Consistency consistency = anyReplica ? Consistency.STALE : Consistency.LINEARIZABLE;
+    MvccRequest read =
+        new MvccRequest.Read(group, query, consistency, anyReplica ? cursor.index() : 0, true);
     send(
-        new MvccRequest.Read(group, query, consistency, anyReplica ? index : 0, true),
-        INITIAL_READ,
+        () -> service.execute(read, INITIAL_READ),
         answer -> {
-          QueryResult result = answer.result();
-          if (result.getStatus() != Status.STATUS_OK || answer.index() == 0) {
-            retry(); // a newly created replica has no state yet
-            return;
+          // A newly created replica has no state yet.
+          if (answer instanceof MvccAnswer.Read found
+              && found.result().getStatus() == Status.STATUS_OK
+              && found.index() > 0) {
+            onPage(pages, page, found);
+          } else {
+            retry();
           }
-          index = Math.max(index, answer.index());
-          Optional<RangeRequest> rest = pages.add(result.getRange());
-          if (rest.isPresent()) {
-            readAll(pages, rest.get());
-            return;
-          }
-          entries = new TreeMap<>();
-          for (KeyValue kv : pages.response().getKvsList()) {
-            entries.put(kv.getKey().toStringUtf8(), MetaStore.entry(kv));
-          }
-          next = 1 + (page.getRevision() > 0 ? page.getRevision() : result.getRevision());
-          publish();
-          readHistory(0);
         });
   }
 
-  private void readHistory(int offset) {
-    ReadEvents events =
-        ReadEvents.newBuilder()
-            .setRevision(next)
-            .setOffset(offset)
-            .setKey(start)
-            .setRangeEnd(end)
-            .build();
-    Query query = Query.newBuilder().setEvents(events).build();
+  private void onPage(RangePages pages, RangeRequest page, MvccAnswer.Read answer) {
+    backoff.reset();
+    QueryResult result = answer.result();
+    cursor = new Cursor(0, Math.max(cursor.index(), answer.index()), false);
+    Optional<RangeRequest> rest = pages.add(result.getRange());
+    if (rest.isPresent()) {
+      readAll(pages, rest.get());
+      return;
+    }
+    entries = new TreeMap<>();
+    for (KeyValue kv : pages.response().getKvsList()) {
+      entries.put(kv.getKey().toStringUtf8(), MetaStore.entry(kv));
+    }
+    cursor = cursor.at(1 + (page.getRevision() > 0 ? page.getRevision() : result.getRevision()));
+    publish();
+    readHistory();
+  }
+
+  private void readHistory() {
+    long startNanos = environment.ticker().nanoTime();
     send(
-        new MvccRequest.Read(group, query, Consistency.STALE, index, true),
-        CallOptions.DEFAULT,
-        answer -> {
-          QueryResult result = answer.result();
-          if (result.getStatus() != Status.STATUS_OK) {
-            next = 0; // the history is compacted: reread all keys
-            retry();
-            return;
-          }
-          index = Math.max(index, answer.index());
-          EventPage page = result.getEvents();
-          page.getEventsList().forEach(this::apply);
-          if (page.getNextOffset() != 0) {
-            readHistory(page.getNextOffset()); // the rest of the revision
-            return;
-          }
-          next = Math.max(next, page.getNextRevision());
-          if (offset != 0 || page.getEventsCount() > 0) {
-            publish();
-          }
-          if (next > result.getRevision()) {
-            awaitChange();
-          } else {
-            readHistory(0);
+        () -> history.next(cursor, KeyInterval.of(start, end), false, LONG_POLL),
+        result -> {
+          switch (result) {
+            case HistoryReader.Batch batch -> {
+              backoff.reset();
+              batch.events().forEach(this::apply);
+              cursor = batch.cursor();
+              if (!batch.events().isEmpty()) {
+                publish();
+              }
+              readHistory();
+            }
+            case HistoryReader.Compacted gone -> {
+              cursor = gone.oldest().at(0); // reread all keys
+              retry();
+            }
+            case HistoryReader.Unanswered _ -> {
+              if (environment.ticker().nanoTime() - startNanos >= MAX_PAUSE_NANOS) {
+                readHistory(); // the poll timed out; a pause would only delay the next change
+              } else {
+                retry();
+              }
+            }
           }
         });
   }
@@ -174,36 +172,19 @@ public final class MetaFollower implements AutoCloseable {
   }
 
   private void publish() {
-    onCopy.accept(new MetaCopy(next - 1, entries));
+    onCopy.accept(new MetaCopy(cursor.next() - 1, entries));
   }
 
-  private void awaitChange() {
-    send(
-        new MvccRequest.Read(group, REVISION_QUERY, Consistency.STALE, index + 1, false),
-        LONG_POLL,
-        answer -> {
-          index = Math.max(index, answer.index());
-          if (answer.result().getRevision() < next) {
-            awaitChange();
-          } else {
-            readHistory(0);
-          }
-        });
-  }
-
-  private void send(MvccRequest.Read request, CallOptions options, Consumer<MvccAnswer.Read> then) {
+  private <A> void send(Supplier<CompletableFuture<A>> request, Consumer<A> then) {
     if (closed) {
       return;
     }
     var _ =
-        service
-            .execute(request, options)
+        request
+            .get()
             .thenAccept(answer -> {
-              if (answer instanceof MvccAnswer.Read read) {
-                backoff.reset();
-                then.accept(read);
-              } else {
-                retry();
+              if (!closed) {
+                then.accept(answer);
               }
             })
             .exceptionally(failure -> {

@@ -86,9 +86,17 @@ public sealed interface KvAnswer extends GroupAnswer {
    *
    * @param group 0 = several
    * @param next where the next page begins; null = this is the last one
+   * @param epoch of the group's last move; 1 before the first
+   * @param frozen whether keys are left out because a move is handing their slots over
    */
-  record Keys(int group, long term, List<Key> keys, @Nullable ByteString next)
-      implements KvAnswer {}
+  record Keys(
+      int group, long term, List<Key> keys, @Nullable ByteString next, long epoch, boolean frozen)
+      implements KvAnswer {
+    /** A page that no move affects. */
+    public Keys(int group, long term, List<Key> keys, @Nullable ByteString next) {
+      this(group, term, keys, next, 1, false);
+    }
+  }
 
   /**
    * @param sizeBytes of the value

@@ -1,5 +1,9 @@
 package dev.flotilla.client.routing;
 
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.ring.SlotTable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer.Key;
 import dev.flotilla.range.KeyInterval;
@@ -18,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key that exists during the whole scan is listed exactly once, because every page begins
  * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
+ * Each round is an {@link EpochRound}, so a key whose slot moves is in exactly one of its answers.
  */
 public final class MergingScan {
   /** Limits the rounds per page, because a round can find no keys. */
@@ -33,16 +38,13 @@ public final class MergingScan {
 
   private final KvService service;
   private final RouterEnvironment.Ticker ticker;
-  private final List<Integer> groups;
+  private final RouterEnvironment.Timer timer;
 
-  public MergingScan(KvService service, RouterEnvironment.Ticker ticker) {
+  public MergingScan(
+      KvService service, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this.service = service;
     this.ticker = ticker;
-    this.groups =
-        service.groups().stream()
-            .filter(group -> group.kind() == GroupKind.KV)
-            .map(GroupView::id)
-            .toList();
+    this.timer = timer;
   }
 
   /**
@@ -55,23 +57,23 @@ public final class MergingScan {
     if (scan.range().isEmpty()) {
       return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
     }
-    List<Integer> targetGroups = groupsOf(scan.range());
-    int keysEach = Math.min(scan.limit(), 2 * scan.limit() / targetGroups.size() + SPARE_KEYS);
-    return new Page(scan, options, targetGroups).round(scan.range(), keysEach, MAX_ROUNDS);
+    int groups = groupsOf(scan.range(), service.slots()).size();
+    int keysEach = Math.min(scan.limit(), 2 * scan.limit() / groups + SPARE_KEYS);
+    return new Page(scan, options, groups).round(scan.range(), keysEach, MAX_ROUNDS);
   }
 
   /** The groups that may hold keys of the range: only one if all keys share a hash tag. */
-  private List<Integer> groupsOf(KeyInterval range) {
+  private static List<Integer> groupsOf(KeyInterval range, SlotTable slots) {
     ByteString start = range.start();
     int open = indexOf(start, '{', 0);
     int close = open < 0 ? -1 : indexOf(start, '}', open + 1);
     if (close > open + 1 && range.end() != null) {
       ByteString tagged = start.substring(0, close + 1);
       if (RangeOrder.BYTES.compare(range.end(), KeyInterval.afterPrefix(tagged)) <= 0) {
-        return List.of(service.slots().groupOf(Slots.of(tagged.toByteArray())));
+        return List.of(slots.groupOf(Slots.of(tagged.toByteArray())));
       }
     }
-    return groups;
+    return slots.groups();
   }
 
   private static int indexOf(ByteString bytes, char wanted, int from) {
@@ -86,37 +88,28 @@ public final class MergingScan {
   private final class Page {
     private final KvRequest.Scan scan;
     private final CallOptions options;
-    private final List<Integer> targetGroups;
+    private final int groups;
     private final long startNanos = ticker.nanoTime();
     private final List<Key> keys = new ArrayList<>();
     private long bytes;
 
-    Page(KvRequest.Scan scan, CallOptions options, List<Integer> targetGroups) {
+    Page(KvRequest.Scan scan, CallOptions options, int groups) {
       this.scan = scan;
       this.options = options;
-      this.targetGroups = targetGroups;
+      this.groups = groups;
     }
 
     /** Asks all groups at once for the keys from the range's start on. */
     CompletableFuture<KvAnswer> round(KeyInterval range, int keysEach, int roundsLeft) {
-      int bytesEach = (int) Math.max(1, (scan.maxBytes() - bytes) / targetGroups.size());
-      CallOptions left = options.after(ticker.nanoTime() - startNanos);
-      List<CompletableFuture<KvAnswer>> lists =
-          targetGroups.stream()
-              .map(group ->
-                  service.execute(
-                      new KvRequest.Scan(group, range, keysEach, bytesEach, scan.maxValueBytes()),
-                      left))
-              .toList();
-      return CompletableFuture.allOf(lists.toArray(CompletableFuture[]::new))
-          .thenCompose(_ -> {
-            List<KvAnswer> answers = lists.stream().map(CompletableFuture::join).toList();
-            for (KvAnswer answer : answers) {
-              if (!(answer instanceof KvAnswer.Keys)) {
-                return CompletableFuture.completedFuture(answer);
-              }
+      int bytesEach = (int) Math.max(1, (scan.maxBytes() - bytes) / groups);
+      return EpochRound.start(service::layout, timer, new Lists(range, keysEach, bytesEach))
+          .result()
+          .thenCompose(result -> {
+            if (result.failure() != null) {
+              return CompletableFuture.completedFuture(result.failure());
             }
-            ByteString next = merge(answers.stream().map(KvAnswer.Keys.class::cast).toList());
+            ByteString next =
+                merge(result.answers().values().stream().map(KvAnswer.Keys.class::cast).toList());
             boolean full = keys.size() == scan.limit() || bytes >= scan.maxBytes() / 2;
             return next == null || full || roundsLeft == 1
                 ? CompletableFuture.completedFuture(
@@ -124,6 +117,46 @@ public final class MergingScan {
                 : round(
                     range.startingAt(next), Math.min(scan.limit(), 4 * keysEach), roundsLeft - 1);
           });
+    }
+
+    private final class Lists implements EpochRound.Question<KvAnswer> {
+      private final KeyInterval range;
+      private final int keysEach;
+      private final int bytesEach;
+      private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
+
+      Lists(KeyInterval range, int keysEach, int bytesEach) {
+        this.range = range;
+        this.keysEach = keysEach;
+        this.bytesEach = bytesEach;
+      }
+
+      @Override
+      public List<Integer> groups(Layout layout) {
+        return groupsOf(scan.range(), layout.slots());
+      }
+
+      @Override
+      public CompletableFuture<KvAnswer> ask(int group) {
+        CallOptions left = options.after(ticker.nanoTime() - startNanos);
+        if (!asked.add(group) && left.timeoutNanos() <= 1) {
+          return CompletableFuture.completedFuture(
+              KvAnswer.Failed.notApplied(
+                  group, 0, FailureCode.SLOT_MOVING, "slots of the range are moving"));
+        }
+        return service.execute(
+            new KvRequest.Scan(group, range, keysEach, bytesEach, scan.maxValueBytes()), left);
+      }
+
+      @Override
+      public boolean counts(KvAnswer answer, long epoch) {
+        return answer instanceof KvAnswer.Keys page && page.epoch() == epoch && !page.frozen();
+      }
+
+      @Override
+      public boolean isFailure(KvAnswer answer) {
+        return !(answer instanceof KvAnswer.Keys);
+      }
     }
 
     /** Adds the keys up to which all groups were read. Returns the next start key; null = done. */

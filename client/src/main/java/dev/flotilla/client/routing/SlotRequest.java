@@ -128,7 +128,8 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setTo(scan.range().end() == null ? ByteString.EMPTY : scan.range().end())
                       .setLimit(scan.limit())
                       .setMaxBytes(scan.maxBytes())
-                      .setMaxValueBytes(scan.maxValueBytes()))
+                      .setMaxValueBytes(scan.maxValueBytes())
+                      .setFollowsMoves(true))
               .build()
               .toByteString();
     };
@@ -239,6 +240,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                   + result.getNumber()
                   + " bytes, more than a write returns; read it first");
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
+      case STATUS_SLOT_MOVING -> slotMoving(group, term);
       case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
       case STATUS_INVALID -> invalid(group, term, result.getMessage());
       default -> unknownStatus(group, term);
@@ -250,6 +252,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_OK ->
           // A scan: found() has already read the answer to a successful get.
           keys(group, term, result);
+      case STATUS_SLOT_MOVING -> slotMoving(group, term);
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_INVALID -> invalid(group, term, result.getMessage());
@@ -269,7 +272,12 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               key.hasValue() ? key.getValue() : null));
     }
     return new KvAnswer.Keys(
-        group, term, keys, result.getNextKey().isEmpty() ? null : result.getNextKey());
+        group,
+        term,
+        keys,
+        result.getNextKey().isEmpty() ? null : result.getNextKey(),
+        Math.max(1, result.getEpoch()), // release 0.1 may report none
+        result.getFrozen());
   }
 
   static Failed sessionExpired(int group, long term) {
@@ -283,6 +291,11 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
 
   private static KvAnswer wrongShard(int group, long term, long epoch) {
     return Failed.notApplied(group, term, FailureCode.WRONG_SHARD, "it knows epoch " + epoch);
+  }
+
+  private static KvAnswer slotMoving(int group, long term) {
+    return Failed.notApplied(
+        group, term, FailureCode.SLOT_MOVING, RetryReason.SLOT_MOVING.message());
   }
 
   private static KvAnswer invalid(int group, long term, String message) {

@@ -27,7 +27,8 @@ final class MergingScanTest {
   /** What each scan finds. */
   private List<KvAnswer.Key> keys = List.of();
 
-  private final MergingScan walk = new MergingScan(new OneGroupService(this::scan), () -> nowNanos);
+  private final MergingScan walk =
+      new MergingScan(new OneGroupService(this::scan), () -> nowNanos, new ManualTime());
 
   /** A scan takes a second and ends early. */
   private KvAnswer scan(KvRequest request, CallOptions options) {
@@ -111,7 +112,7 @@ final class MergingScanTest {
     SplittableRandom random = new SplittableRandom(19);
     for (int round = 0; round < 60; round++) {
       Groups groups = new Groups();
-      MergingScan all = new MergingScan(groups, () -> 0);
+      MergingScan all = new MergingScan(groups, () -> 0, new ManualTime());
       Set<ByteString> stay = new TreeSet<>(RangeOrder.BYTES);
       for (int i = 0; i < 400; i++) {
         stay.add(randomKey(random, "s"));
@@ -156,7 +157,9 @@ final class MergingScanTest {
     }
     KvAnswer.Keys page =
         (KvAnswer.Keys)
-            new MergingScan(groups, () -> 0).page(scan(1_000), CallOptions.DEFAULT).join();
+            new MergingScan(groups, () -> 0, new ManualTime())
+                .page(scan(1_000), CallOptions.DEFAULT)
+                .join();
     assertThat(page.keys()).hasSize(1_000);
     assertThat(groups.scans).isEqualTo(3);
   }
@@ -166,7 +169,7 @@ final class MergingScanTest {
     Groups groups = new Groups();
     ByteString key = ByteString.copyFromUtf8("{user7}cart");
     groups.keys.add(key);
-    MergingScan all = new MergingScan(groups, () -> 0);
+    MergingScan all = new MergingScan(groups, () -> 0, new ManualTime());
     for (String prefix : List.of("{user7}", "{user7}ca", "{user7", "")) {
       groups.scans = 0;
       KeyInterval range = KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix));
@@ -186,7 +189,10 @@ final class MergingScanTest {
       groups.keys.add(ByteString.copyFromUtf8(start).concat(tail));
     }
     KvAnswer.Keys page =
-        (KvAnswer.Keys) new MergingScan(groups, () -> 0).page(scan(1), CallOptions.DEFAULT).join();
+        (KvAnswer.Keys)
+            new MergingScan(groups, () -> 0, new ManualTime())
+                .page(scan(1), CallOptions.DEFAULT)
+                .join();
     assertThat(page.next()).isEqualTo(ByteString.copyFromUtf8("aab"));
   }
 }

@@ -369,22 +369,29 @@ class FlotillaClientTest {
           http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofLines());
       Iterator<String> lines = response.body().iterator();
       String id = lineWith("id: ", lines);
+      // Libraries such as npm's eventsource drop a message without data, and its id with it.
+      assertThat(lines.next()).isEqualTo("data: {\"changes\":[]}");
       client.put("sent-1", "one");
-      assertThat(lineWith("data: ", lines))
+      assertThat(changes(lines))
           .contains("\"type\":\"put\",\"key\":\"sent-1\"", "\"value\":\"one\"");
       response.body().close();
       client.delete("sent-1");
       HttpRequest again = HttpRequest.newBuilder(uri).header("Last-Event-ID", id).build();
       HttpResponse<Stream<String>> resumed = http.send(again, HttpResponse.BodyHandlers.ofLines());
       Iterator<String> more = resumed.body().iterator();
-      String changes = lineWith("data: ", more);
+      String changes = changes(more);
       if (!changes.contains("delete")) {
-        changes += lineWith("data: ", more);
+        changes += changes(more);
       }
       assertThat(changes).containsSubsequence("one", "\"type\":\"delete\",\"key\":\"sent-1\"");
       resumed.body().close();
       http.shutdownNow();
     }
+  }
+
+  private static String changes(Iterator<String> lines) {
+    lineWith("event: changes", lines);
+    return lineWith("data: ", lines);
   }
 
   private static String lineWith(String field, Iterator<String> lines) {

@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.api;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import dev.flotilla.client.routing.RouterEnvironment;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
@@ -30,7 +34,13 @@ final class ListApi {
 
   ListApi(KvCalls calls) {
     this.calls = calls;
-    this.walk = new MergingScan(calls.service, System::nanoTime);
+    this.walk = new MergingScan(calls.service, System::nanoTime, ListApi::after);
+  }
+
+  private static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
+    Executor later = CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
+    CompletableFuture<Void> scheduled = CompletableFuture.runAsync(task, later);
+    return () -> scheduled.cancel(false);
   }
 
   Route route() {

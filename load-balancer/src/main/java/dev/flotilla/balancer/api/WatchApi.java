@@ -11,7 +11,7 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.balancer.watch.KeyFeeds;
-import dev.flotilla.balancer.watch.KeyWatch;
+import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
@@ -118,10 +118,10 @@ final class WatchApi {
       body.write(bytes);
     }
 
-    /** A message without data only moves the client's last id. */
+    /** It has data, because some libraries ignore the id of a message without any. */
     @Override
     public void reached(WatchPosition position) {
-      body.write(utf8("id: " + position + "\n\n"));
+      body.write(utf8("event: position\nid: " + position + "\ndata: {\"changes\":[]}\n\n"));
     }
 
     @Override

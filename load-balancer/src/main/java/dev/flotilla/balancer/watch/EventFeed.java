@@ -1,18 +1,13 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.history.TaskLoop;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
-import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.proto.mvcc.v1.EventPage;
-import dev.flotilla.proto.mvcc.v1.Query;
-import dev.flotilla.proto.mvcc.v1.QueryResult;
-import dev.flotilla.proto.mvcc.v1.ReadEvents;
-import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -59,8 +54,11 @@ public final class EventFeed {
     }
   }
 
-  private final MvccService service;
-  private final int group;
+  private final HistoryReader history;
+
+  /** See {@link #ofShard}. */
+  private final boolean smallPolls;
+
   private final TaskLoop loop;
   private final IntervalIndex<WatcherSet> live;
   private final Deque<Watcher> behind = new ArrayDeque<>();
@@ -72,17 +70,7 @@ public final class EventFeed {
   private boolean catchingUp;
   private boolean reading;
 
-  /** The revision and offset of the next read. */
-  private EventPage position = EventPage.getDefaultInstance();
-
-  /** Highest log index read so far. A replica must apply it before answering. */
-  private long index;
-
-  /** Whether all events up to {@code index} have been read. */
-  private boolean upToDate;
-
-  /** Events of a revision that fills more than one page. */
-  private List<Event> partialRevision = new ArrayList<>();
+  private Cursor cursor = new Cursor(0, 0, false);
 
   /** Whether the current read includes previous values. */
   private boolean withPrevious;
@@ -99,16 +87,29 @@ public final class EventFeed {
   private final RecentEvents recent = new RecentEvents();
   private long term;
 
+  /** The feed of a keyspace. */
   public EventFeed(MvccService service, int group, TaskLoop loop) {
-    this.service = service;
-    this.group = group;
+    this(service, group, loop, false);
+  }
+
+  /**
+   * The feed of a group with slots. A node may lead many of them, so it waits with small queries,
+   * which leave the places for large answers to lists.
+   */
+  static EventFeed ofShard(MvccService service, int group, TaskLoop loop) {
+    return new EventFeed(service, group, loop, true);
+  }
+
+  private EventFeed(MvccService service, int group, TaskLoop loop, boolean smallPolls) {
+    this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
+    this.smallPolls = smallPolls;
     this.loop = loop;
     this.live = new IntervalIndex<>(loop.environment().random());
   }
 
   /** All events before this revision have been given to the live watchers. */
   public long nextRevision() {
-    return position.getNextRevision();
+    return cursor.next();
   }
 
   /** Whether the watcher has received all its events up to this revision. */
@@ -129,10 +130,7 @@ public final class EventFeed {
    */
   public void add(Watcher watcher, MvccAnswer.Read now) {
     if (watchers == 0 && !reading) {
-      position = EventPage.newBuilder().setNextRevision(now.result().getRevision() + 1).build();
-      partialRevision = new ArrayList<>();
-      index = now.index();
-      upToDate = true;
+      cursor = Cursor.after(now);
       scope = null;
     }
     scope = scope == null ? watcher.interval : scope.span(watcher.interval);
@@ -214,48 +212,36 @@ public final class EventFeed {
       return;
     }
     reading = true;
-    if (position.getNextOffset() == 0) {
-      withPrevious = watchersOfPrevious > 0; // fixed for all pages of a revision
-      readScope = scope == null ? EVERYTHING : scope;
-    }
+    withPrevious = watchersOfPrevious > 0;
+    readScope = scope == null ? EVERYTHING : scope;
     long startNanos = loop.nanoTime();
-    send(
-        eventsOf(readScope, position.getNextRevision(), position.getNextOffset(), withPrevious),
-        upToDate ? index + 1 : index,
-        answer -> {
+    loop.whenDone(
+        smallPolls
+            ? history.next(cursor, readScope, withPrevious, CallOptions.DEFAULT)
+            : history.read(cursor, readScope, withPrevious),
+        (result, _) -> {
           reading = false;
-          if (answer != null) {
-            advance(answer);
+          if (result instanceof HistoryReader.Batch batch) {
+            advance(batch);
             read();
-          } else if (loop.nanoTime() - startNanos > TaskLoop.RETRY_NANOS) {
-            read(); // the long poll timed out
+          } else if (result instanceof HistoryReader.Compacted gone) {
+            skipCompactedHistory(gone.oldest());
+            read();
           } else {
-            loop.retry(this::read);
+            loop.retrySince(startNanos, this::read);
           }
         });
   }
 
-  private void advance(MvccAnswer.Read answer) {
-    QueryResult result = answer.result();
-    index = Math.max(index, answer.index());
-    term = Math.max(term, answer.term());
-    if (result.getStatus() == Status.STATUS_COMPACTED) {
-      skipCompactedHistory(result.getCompactRevision());
-      return;
-    }
-    EventPage page = result.getEvents();
+  private void advance(HistoryReader.Batch batch) {
+    term = Math.max(term, batch.term());
     long from = nextRevision();
+    boolean previous = withPrevious;
     // Advanced before any callback, so that a watcher added by one catches up on these events.
-    position = page.toBuilder().clearEvents().build();
-    upToDate = page.getNextRevision() > result.getRevision();
-    partialRevision.addAll(page.getEventsList());
-    if (page.getNextOffset() == 0) {
-      List<Event> events = partialRevision;
-      partialRevision = new ArrayList<>();
-      recent.add(from, nextRevision(), events, withPrevious, readScope);
-      pauseOutsideScope(from);
-      distribute(events, from, withPrevious);
-    }
+    cursor = batch.cursor();
+    recent.add(from, nextRevision(), batch.events(), previous, readScope);
+    pauseOutsideScope(from);
+    distribute(batch.events(), from, previous);
     notifyListeners();
   }
 
@@ -283,19 +269,9 @@ public final class EventFeed {
     }
   }
 
-  private static Query eventsOf(KeyInterval keys, long revision, int offset, boolean previous) {
-    ReadEvents.Builder events =
-        ReadEvents.newBuilder()
-            .setRevision(revision)
-            .setOffset(offset)
-            .setKey(keys.start())
-            .setRangeEnd(keys.end() == null ? KeyInterval.UNBOUNDED : keys.end())
-            .setPrevKv(previous);
-    return Query.newBuilder().setEvents(events).build();
-  }
-
   /** Skips compacted history and cancels the watchers that lost events. */
-  private void skipCompactedHistory(long compactRevision) {
+  private void skipCompactedHistory(Cursor oldest) {
+    long compactRevision = oldest.next();
     List<Watcher> compactedWatchers = new ArrayList<>();
     live.forEach(set ->
         set.watchers.forEach(watcher -> {
@@ -303,9 +279,7 @@ public final class EventFeed {
             compactedWatchers.add(watcher);
           }
         }));
-    position = EventPage.newBuilder().setNextRevision(compactRevision).build();
-    partialRevision = new ArrayList<>();
-    upToDate = false;
+    cursor = oldest;
     compactedWatchers.forEach(watcher -> cancelCompacted(watcher, compactRevision));
   }
 
@@ -323,12 +297,16 @@ public final class EventFeed {
   private void distribute(List<Event> events, long from, boolean previous) {
     Set<WatcherSet> interested = new LinkedHashSet<>();
     for (Event event : events) {
-      live.find(
-          event.getKv().getKey(),
+      Consumer<WatcherSet> add =
           set -> {
             set.events.add(event);
             interested.add(set);
-          });
+          };
+      if (event.hasMovedIn()) {
+        live.forEach(add); // the marker of a move concerns all keys
+      } else {
+        live.find(event.getKv().getKey(), add);
+      }
     }
     for (WatcherSet set : interested) {
       List<Event> full = set.events;
@@ -431,34 +409,26 @@ public final class EventFeed {
     if (missed == null) {
       watcher.state = Watcher.State.READING;
       readers++;
-      readForCatchUp(watcher, watcher.next, 0, new ArrayList<>());
+      readForCatchUp(watcher);
     } else {
       watcher.state = Watcher.State.PAUSED;
       finishReading(watcher, missed.events(), missed.next());
     }
   }
 
-  private void readForCatchUp(Watcher watcher, long revision, int offset, List<Event> events) {
-    send(
-        eventsOf(watcher.interval, revision, offset, watcher.previous),
-        index,
-        answer -> {
-          EventPage page = answer == null ? null : answer.result().getEvents();
-          if (page != null && page.getNextOffset() != 0 && watcher.state == Watcher.State.READING) {
-            events.addAll(page.getEventsList());
-            readForCatchUp(watcher, page.getNextRevision(), page.getNextOffset(), events);
-            return;
-          }
+  private void readForCatchUp(Watcher watcher) {
+    loop.whenDone(
+        history.read(cursor.at(watcher.next), watcher.interval, watcher.previous),
+        (result, _) -> {
           readers--;
           if (watcher.state == Watcher.State.READING) {
             watcher.state = Watcher.State.PAUSED;
-            if (page == null) {
-              loop.retry(() -> resume(watcher));
-            } else if (answer.result().getStatus() == Status.STATUS_COMPACTED) {
-              cancelCompacted(watcher, answer.result().getCompactRevision());
+            if (result instanceof HistoryReader.Batch batch) {
+              finishReading(watcher, batch.events(), batch.cursor().next());
+            } else if (result instanceof HistoryReader.Compacted gone) {
+              cancelCompacted(watcher, gone.oldest().next());
             } else {
-              events.addAll(page.getEventsList());
-              finishReading(watcher, events, page.getNextRevision());
+              loop.retry(() -> resume(watcher));
             }
           }
           catchUpSoon();
@@ -476,22 +446,5 @@ public final class EventFeed {
 
   private void notifyListeners() {
     List.copyOf(listeners).forEach(Runnable::run);
-  }
-
-  /**
-   * @param minIndex log index that the answering replica has applied
-   * @param then gets the answer, or null when there was none, on the loop
-   */
-  private void send(Query query, long minIndex, Consumer<MvccAnswer.@Nullable Read> then) {
-    MvccRequest request = new MvccRequest.Read(group, query, Consistency.STALE, minIndex, true);
-    loop.whenDone(
-        service.execute(request, CallOptions.DEFAULT),
-        (answer, _) ->
-            then.accept(answer instanceof MvccAnswer.Read read && isUsable(read) ? read : null));
-  }
-
-  private static boolean isUsable(MvccAnswer.Read answer) {
-    Status status = answer.result().getStatus();
-    return status == Status.STATUS_OK || status == Status.STATUS_COMPACTED;
   }
 }

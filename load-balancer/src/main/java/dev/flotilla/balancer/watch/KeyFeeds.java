@@ -1,92 +1,112 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.client.history.Feeds;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.LiveLayout;
 import dev.flotilla.client.routing.MvccAnswer;
-import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.WatchPosition;
-import dev.flotilla.proto.mvcc.v1.GetState;
-import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
  * One change feed per KV group, shared by all watches. A group is read only while it has watchers.
  */
 public final class KeyFeeds implements AutoCloseable {
-  private static final Query STATE =
-      Query.newBuilder().setState(GetState.getDefaultInstance()).build();
-
-  /** By group. */
-  final Map<Integer, EventFeed> feeds = new LinkedHashMap<>();
-
-  final TaskLoop loop;
   private final MvccService service;
+  private final TaskLoop loop;
+  private final KeyWatches watches;
+  private final RouterEnvironment.Cancellable following;
 
-  /** Accessed only on the event loop. */
-  private final Set<KeyWatch> watches = new LinkedHashSet<>();
-
-  private boolean closed;
+  /** By group. Accessed only on the loop. */
+  private final Map<Integer, EventFeed> feeds = new HashMap<>();
 
   /**
    * @param loop a serial executor
    */
   public KeyFeeds(
-      MvccService service, List<GroupView> groups, RouterEnvironment environment, Executor loop) {
+      MvccService service, LiveLayout layouts, RouterEnvironment environment, Executor loop) {
     this.service = service;
     this.loop = new TaskLoop(loop, environment);
-    for (GroupView group : groups) {
-      if (group.kind() == GroupKind.KV) {
-        feeds.put(group.id(), new EventFeed(service, group.id(), this.loop));
-      }
-    }
+    this.watches =
+        new KeyWatches(service, layouts, this::subscribe, this.loop, CallOptions.DEFAULT);
+    this.following =
+        layouts.onChange(
+            _ -> loop.execute(() -> feeds.keySet().retainAll(layouts.layout().kvGroups())));
   }
 
-  /**
-   * Creates a watch; call {@link KeyWatch#start} next.
-   *
-   * @param from where an earlier watch ended; empty = start now
-   */
+  /** See {@link KeyWatches#watch}. */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
-    return new KeyWatch(this, range, from, listener);
+    return watches.watch(range, from, listener);
   }
 
-  /** Reads a group's current revision, linearizably. */
-  CompletableFuture<MvccAnswer> readRevision(int group) {
-    return service.execute(
-        new MvccRequest.Read(group, STATE, Consistency.LINEARIZABLE, 0, false),
-        CallOptions.DEFAULT);
+  private Feeds.Subscription subscribe(
+      int group, KeyInterval keys, long from, MvccAnswer.Read state, Feeds.Subscriber subscriber) {
+    EventFeed feed = feeds.computeIfAbsent(group, _ -> EventFeed.ofShard(service, group, loop));
+    Subscribed watcher = new Subscribed(keys, from, subscriber);
+    feed.add(watcher, state);
+    return new Feeds.Subscription() {
+      @Override
+      public long next() {
+        return watcher.isLive() ? Math.max(watcher.next(), feed.nextRevision()) : watcher.next();
+      }
+
+      @Override
+      public void resume() {
+        feed.resume(watcher);
+      }
+
+      @Override
+      public void close() {
+        feed.remove(watcher);
+      }
+    };
   }
 
-  /** Returns false when the balancer is closing. */
-  boolean register(KeyWatch watch) {
-    return !closed && watches.add(watch);
-  }
+  private static final class Subscribed extends Watcher {
+    private final Feeds.Subscriber subscriber;
 
-  void unregister(KeyWatch watch) {
-    watches.remove(watch);
+    Subscribed(KeyInterval keys, long from, Feeds.Subscriber subscriber) {
+      super(keys, false, from);
+      this.subscriber = subscriber;
+    }
+
+    @Override
+    protected boolean isReady() {
+      return subscriber.isReady();
+    }
+
+    @Override
+    protected boolean take(List<Event> events, long upTo) {
+      subscriber.take(events, upTo + 1);
+      return true;
+    }
+
+    @Override
+    protected void failed() {
+      subscriber.failed();
+    }
+
+    @Override
+    protected void compacted(long compactRevision) {
+      subscriber.compacted();
+    }
   }
 
   /** Ends all watches. */
   @Override
   public void close() {
-    loop.execute(() -> {
-      closed = true;
-      new ArrayList<>(watches).forEach(KeyWatch::fail);
-    });
+    following.cancel();
+    watches.close();
   }
 }

@@ -90,7 +90,7 @@ final class RecentEvents {
   private static List<Event> wantedBy(Watcher watcher, List<Event> events) {
     return events.stream()
         .filter(event -> event.getKv().getModRevision() >= watcher.next)
-        .filter(event -> watcher.interval.contains(event.getKv().getKey()))
+        .filter(event -> event.hasMovedIn() || watcher.interval.contains(event.getKv().getKey()))
         .map(event -> watcher.previous ? event : event.toBuilder().clearPrevKv().build())
         .toList();
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.watch.FixedLayout;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.List;
 import dev.flotilla.balancer.operator.OperatorServices;
@@ -108,7 +109,7 @@ final class TestApi implements AutoCloseable {
   static KeyFeeds feeds(FakeKv kv) {
     return new KeyFeeds(
         (request, options) -> new CompletableFuture<>(),
-        kv.groups(),
+        new FixedLayout(kv.layout()),
         new RouterEnvironment(System::nanoTime, (delay, task) -> () -> {}, new Random(1)),
         NETWORK.nextLoop());
   }

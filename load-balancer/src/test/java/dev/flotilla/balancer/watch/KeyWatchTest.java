@@ -3,6 +3,10 @@ package dev.flotilla.balancer.watch;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.history.KeyWatch;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.etcd.ManualEnvironment;
@@ -44,9 +48,18 @@ final class KeyWatchTest {
             afterRequest.accept(request);
             return answer;
           },
-          Stream.of(1, 2)
-              .map(id -> new GroupView(id, "g" + id, GroupKind.KV, null, 0, 8_192, List.of()))
-              .toList(),
+          new FixedLayout(
+              new Layout(
+                  "test",
+                  SlotTable.ofOwners(
+                      IntStream.range(0, Slots.COUNT)
+                          .mapToObj(slot -> 1 + 2 * slot / Slots.COUNT)
+                          .toList(),
+                      1),
+                  Stream.of(1, 2)
+                      .map(id ->
+                          new GroupView(id, "g" + id, GroupKind.KV, null, 0, 8_192, List.of()))
+                      .toList())),
           world.environment(1),
           world::execute);
 

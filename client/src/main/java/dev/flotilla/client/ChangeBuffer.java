@@ -1,0 +1,112 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.mvcc.v1.Event;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Holds what a {@link KeyWatch} delivers until {@link ShardedWatch#next} takes it. Thread-safe. */
+final class ChangeBuffer implements KeyWatch.Listener {
+  /** A watch that nobody asks for this long stops reading, so it need not be closed. */
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** The last delivery may exceed it. */
+  private static final int MAX_BYTES = 1 << 20;
+
+  /**
+   * @param position after the changes
+   * @param loss why later changes cannot be delivered; null = they can
+   * @param ended whether nothing more will come
+   */
+  record Taken(List<Event> changes, WatchPosition position, @Nullable String loss, boolean ended) {}
+
+  private final LongSupplier nanoTime;
+
+  // Guarded by this.
+  private List<Event> changes = new ArrayList<>();
+  private long bytes;
+  private WatchPosition position;
+  private @Nullable String loss;
+  private boolean ended;
+  private @Nullable CompletableFuture<Void> awaited;
+  private long takenNanos;
+
+  ChangeBuffer(WatchPosition from, LongSupplier nanoTime) {
+    this.position = from;
+    this.nanoTime = nanoTime;
+    this.takenNanos = nanoTime.getAsLong();
+  }
+
+  /** Completes when there are changes, or none will come. Call {@link #take} next. */
+  synchronized CompletableFuture<Void> news() {
+    CompletableFuture<Void> news = new CompletableFuture<>();
+    awaited = news;
+    if (!changes.isEmpty() || loss != null || ended) {
+      wake();
+    }
+    return news;
+  }
+
+  synchronized Taken take() {
+    wake();
+    awaited = null;
+    takenNanos = nanoTime.getAsLong();
+    Taken taken = new Taken(changes, position, loss, ended);
+    changes = new ArrayList<>();
+    bytes = 0;
+    return taken;
+  }
+
+  private void wake() {
+    if (awaited != null) {
+      awaited.complete(null);
+    }
+  }
+
+  @Override
+  public synchronized boolean isReady() {
+    return bytes < MAX_BYTES && loss == null;
+  }
+
+  @Override
+  public synchronized boolean isPermitted() {
+    return loss == null && (awaited != null || nanoTime.getAsLong() - takenNanos < IDLE_NANOS);
+  }
+
+  @Override
+  public synchronized void changed(List<Event> events, WatchPosition after) {
+    changes.addAll(events);
+    events.forEach(event -> bytes += event.getSerializedSize());
+    position = after;
+    wake();
+  }
+
+  @Override
+  public synchronized void reached(WatchPosition now) {
+    if (loss == null) {
+      position = now;
+    }
+  }
+
+  @Override
+  public synchronized void lost(String reason) {
+    loss = reason;
+    wake();
+  }
+
+  @Override
+  public void missed(WatchPosition after) {
+    // The caller learns of it through lost(), and keeps its position.
+  }
+
+  @Override
+  public synchronized void ended() {
+    ended = true;
+    wake();
+  }
+}

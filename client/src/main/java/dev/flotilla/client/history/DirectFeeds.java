@@ -1,0 +1,108 @@
+package dev.flotilla.client.history;
+
+import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.range.KeyInterval;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the history separately for each subscription, for a process with few watches.
+ *
+ * @param options for each request
+ */
+public record DirectFeeds(MvccService service, TaskLoop loop, CallOptions options)
+    implements Feeds {
+
+  @Override
+  public Subscription subscribe(
+      int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber) {
+    Poller poller =
+        new Poller(
+            new HistoryReader(service, group, options),
+            keys,
+            Cursor.after(state).at(from),
+            subscriber);
+    loop.execute(poller::resume);
+    return poller;
+  }
+
+  private final class Poller implements Subscription {
+    private final HistoryReader reader;
+    private final KeyInterval keys;
+    private final Subscriber subscriber;
+    private Cursor cursor;
+
+    /** Read, and not yet taken. */
+    private HistoryReader.@Nullable Batch held;
+
+    private boolean reading;
+    private boolean closed;
+
+    Poller(HistoryReader reader, KeyInterval keys, Cursor cursor, Subscriber subscriber) {
+      this.reader = reader;
+      this.keys = keys;
+      this.cursor = cursor;
+      this.subscriber = subscriber;
+    }
+
+    @Override
+    public long next() {
+      return cursor.next();
+    }
+
+    @Override
+    public void resume() {
+      HistoryReader.Batch batch = held;
+      if (batch != null && !closed && (batch.events().isEmpty() || subscriber.isReady())) {
+        held = null;
+        cursor = batch.cursor();
+        deliver(batch);
+      }
+      if (!closed && !reading && held == null && subscriber.isReady()) {
+        read();
+      }
+    }
+
+    private void deliver(HistoryReader.Batch batch) {
+      try {
+        if (!batch.events().isEmpty()) {
+          subscriber.take(batch.events(), cursor.next());
+        }
+      } catch (RuntimeException e) {
+        close();
+        subscriber.failed();
+        throw e;
+      }
+    }
+
+    private void read() {
+      reading = true;
+      long startNanos = loop.nanoTime();
+      loop.whenDone(
+          reader.next(cursor, keys, false, options),
+          (result, _) -> {
+            reading = false;
+            if (closed) {
+              return;
+            }
+            if (result instanceof HistoryReader.Batch batch) {
+              held = batch;
+              resume();
+            } else if (result instanceof HistoryReader.Compacted) {
+              close();
+              subscriber.compacted();
+            } else {
+              loop.retrySince(startNanos, this::resume);
+            }
+          });
+    }
+
+    @Override
+    public void close() {
+      closed = true;
+      held = null;
+    }
+  }
+}

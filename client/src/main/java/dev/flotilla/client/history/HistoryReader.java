@@ -1,0 +1,171 @@
+package dev.flotilla.client.history;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.mvcc.v1.EventPage;
+import dev.flotilla.proto.mvcc.v1.GetState;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.QueryResult;
+import dev.flotilla.proto.mvcc.v1.ReadEvents;
+import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.range.KeyInterval;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads the history of a group of either kind, in whole revisions. Any replica may answer, so this
+ * works without a quorum. The reader has no state: the caller keeps a {@link Cursor}. Futures
+ * always complete normally.
+ *
+ * @param options for each request
+ */
+public record HistoryReader(MvccService service, int group, CallOptions options) {
+  /** Asks for a group's newest and oldest revision. The answer is small. */
+  public static final Query STATE =
+      Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
+
+  /**
+   * One revision may delete more values than fit into memory. Beyond this size its events come
+   * without previous values, which etcd's clients must expect anyway.
+   */
+  private static final long MAX_BYTES_WITH_PREVIOUS = 48 << 20;
+
+  /**
+   * A place in the history.
+   *
+   * @param next the first revision that has not been read
+   * @param index the highest log index seen. A replica applies it before it answers, so that the
+   *     reader never goes back
+   * @param upToDate whether all events up to {@code index} have been read, so that the next read
+   *     has to wait for a new entry
+   */
+  public record Cursor(long next, long index, boolean upToDate) {
+    /** Just after the state that a group has reported. */
+    public static Cursor after(MvccAnswer.Read state) {
+      return new Cursor(state.result().getRevision() + 1, state.index(), true);
+    }
+
+    /** At a revision that may have happened already. */
+    public Cursor at(long revision) {
+      return new Cursor(revision, index, false);
+    }
+  }
+
+  public sealed interface Result {}
+
+  /**
+   * @param events all of the keys up to the cursor, in order; may be empty
+   * @param term of the replica that answered
+   */
+  public record Batch(List<Event> events, Cursor cursor, long term) implements Result {}
+
+  /**
+   * The history at the given cursor is gone.
+   *
+   * @param oldest at the first revision that can be read
+   */
+  public record Compacted(Cursor oldest) implements Result {}
+
+  /** Nothing was read. This includes a wait in which nothing happened. */
+  public record Unanswered(KvAnswer.Failed failure) implements Result {}
+
+  /**
+   * Reads the next events. An up-to-date cursor first waits for a new log entry, with a small
+   * query, so any number of readers can wait at once.
+   *
+   * @param previous whether events include previous values
+   * @param wait for the wait
+   */
+  public CompletableFuture<Result> next(
+      Cursor from, KeyInterval keys, boolean previous, CallOptions wait) {
+    if (!from.upToDate) {
+      return read(from, keys, previous);
+    }
+    return service
+        .execute(new MvccRequest.Read(group, STATE, Consistency.STALE, from.index + 1, false), wait)
+        .thenCompose(answer -> {
+          if (!(answer instanceof MvccAnswer.Read state)
+              || state.result().getStatus() != Status.STATUS_OK) {
+            return CompletableFuture.completedFuture(unanswered(answer));
+          }
+          boolean upToDate = state.result().getRevision() < from.next;
+          Cursor now = new Cursor(from.next, Math.max(from.index, state.index()), upToDate);
+          return upToDate
+              ? CompletableFuture.completedFuture(new Batch(List.of(), now, state.term()))
+              : read(now, keys, previous);
+        });
+  }
+
+  /**
+   * Like {@link #next}, but the query for the events does the waiting. That saves a round trip, and
+   * occupies one of the few places that a connection has for large answers.
+   */
+  public CompletableFuture<Result> read(Cursor from, KeyInterval keys, boolean previous) {
+    ReadEvents query =
+        ReadEvents.newBuilder()
+            .setRevision(from.next)
+            .setKey(keys.start())
+            .setRangeEnd(keys.end() == null ? KeyInterval.UNBOUNDED : keys.end())
+            .setPrevKv(previous)
+            .setFollowsMoves(true)
+            .build();
+    return page(query, from.upToDate ? from.index + 1 : from.index, new ArrayList<>());
+  }
+
+  private CompletableFuture<Result> page(ReadEvents query, long minIndex, List<Event> events) {
+    Query request = Query.newBuilder().setEvents(query).build();
+    return service
+        .execute(new MvccRequest.Read(group, request, Consistency.STALE, minIndex, true), options)
+        .thenCompose(answer ->
+            answer instanceof MvccAnswer.Read read
+                ? onPage(query, Math.max(minIndex, read.index()), events, read)
+                : CompletableFuture.completedFuture(unanswered(answer)));
+  }
+
+  private CompletableFuture<Result> onPage(
+      ReadEvents query, long index, List<Event> events, MvccAnswer.Read answer) {
+    QueryResult result = answer.result();
+    if (result.getStatus() != Status.STATUS_OK) {
+      return CompletableFuture.completedFuture(
+          result.getStatus() == Status.STATUS_COMPACTED
+              ? new Compacted(new Cursor(result.getCompactRevision(), index, false))
+              : unanswered(answer));
+    }
+    EventPage page = result.getEvents();
+    events.addAll(page.getEventsList());
+    long next = Math.max(query.getRevision(), page.getNextRevision());
+    if (page.getNextOffset() != 0) {
+      ReadEvents.Builder rest = query.toBuilder().setRevision(next).setOffset(page.getNextOffset());
+      if (query.getPrevKv() && bytesOf(events) > MAX_BYTES_WITH_PREVIOUS) {
+        rest.setPrevKv(false);
+      }
+      return page(rest.build(), index, events);
+    }
+    Cursor cursor = new Cursor(next, index, next > result.getRevision());
+    return CompletableFuture.completedFuture(new Batch(events, cursor, answer.term()));
+  }
+
+  private static long bytesOf(List<Event> events) {
+    return events.stream().mapToLong(Event::getSerializedSize).sum();
+  }
+
+  private Result unanswered(MvccAnswer answer) {
+    if (answer instanceof KvAnswer.Failed failed) {
+      return new Unanswered(failed);
+    }
+    String message =
+        answer instanceof MvccAnswer.Read refused
+            ? refused.result().getStatus() + " " + refused.result().getMessage()
+            : "the group answered a query like a command";
+    return new Unanswered(
+        KvAnswer.Failed.unanswered(
+            group, answer.term(), FailureCode.BAD_REQUEST, false, message.strip()));
+  }
+}

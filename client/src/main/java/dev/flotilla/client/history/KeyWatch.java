@@ -1,0 +1,449 @@
+package dev.flotilla.client.history;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.EpochRound;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.range.KeyInterval;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A watch on a key range of the sharded store. Each key's changes arrive once and in order, also
+ * when its slot moves. There is no order across keys.
+ *
+ * <p>The position is one log index per group. These rules keep it right:
+ *
+ * <ul>
+ *   <li>A group that gains slots has a marker in its history, with the source and the index at
+ *       which the source froze them. The watch stops there until it has read the source that far.
+ *   <li>A group that the position lacks was created later, and is read from its start.
+ *   <li>A removed group stays in the position. If the watch had not read it up to its last freeze,
+ *       it has missed changes.
+ *   <li>A position beyond the end of a group's log is of another history, so it has missed changes.
+ * </ul>
+ */
+public final class KeyWatch {
+  /** Interval at which a watch reports its position, so that an idle client can resume there. */
+  private static final long PROGRESS_NANOS = 10_000_000_000L;
+
+  /** A new watch waits this long for all groups. Then it begins with those that have answered. */
+  private static final long START_NANOS = 1_000_000_000L;
+
+  /** Limits of the pause between two looks at the source of a move. */
+  private static final long FIRST_LOOK_NANOS = 1_000_000L;
+
+  private static final long MAX_LOOK_NANOS = 250_000_000L;
+
+  /** The position in a group in which the watch has not begun. It cannot be resumed. */
+  private static final long NOT_BEGUN = 0;
+
+  /** Called on the loop. */
+  public interface Listener {
+    /** Whether the listener accepts changes now. If not, it must call {@link #resume} later. */
+    boolean isReady();
+
+    /**
+     * @param changes of one group, at least one; an event's version field holds the key's revision
+     * @param position from which a later watch continues after these changes
+     */
+    void changed(List<Event> changes, WatchPosition position);
+
+    /** All changes up to this position have been delivered. */
+    void reached(WatchPosition position);
+
+    /** Some changes cannot be delivered. {@link #missed} follows when all groups have answered. */
+    default void lost(String reason) {}
+
+    /**
+     * Changes before this position are lost. To recover, the client lists the keys again and
+     * applies the changes that follow.
+     */
+    void missed(WatchPosition position);
+
+    /** Whether the caller may still read the keys. Checked before each delivery, and when idle. */
+    default boolean isPermitted() {
+      return true;
+    }
+
+    /** The watch has ended because of shutdown, a failure or a revoked permission. */
+    void ended();
+  }
+
+  private final KeyWatches watches;
+  private final TaskLoop loop;
+  private final KeyInterval range;
+  private final Optional<WatchPosition> from;
+  private final Listener listener;
+
+  /** Includes groups that were removed, and those that this process does not know yet. */
+  private final SortedMap<Integer, Long> positions = new TreeMap<>();
+
+  /** The current groups. */
+  private final SortedMap<Integer, GroupWatch> parts = new TreeMap<>();
+
+  /** Finds the position of a new watch, or the next one after a loss. */
+  private @Nullable EpochRound<MvccAnswer> round;
+
+  private boolean begun;
+  private boolean closed;
+
+  KeyWatch(KeyWatches watches, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
+    this.watches = watches;
+    this.loop = watches.loop;
+    this.range = range;
+    this.from = from;
+    this.listener = listener;
+  }
+
+  /** Starts the watch. May be called by any thread. */
+  public void start() {
+    loop.execute(() -> {
+      if (closed || !watches.register(this)) {
+        fail();
+        return;
+      }
+      if (from.isPresent()) {
+        positions.putAll(from.get().entries());
+        begun = true;
+        followLayout();
+      } else {
+        loop.after(START_NANOS, findPosition(this::report)::stop);
+      }
+      loop.after(PROGRESS_NANOS, this::reportProgress);
+    });
+  }
+
+  // ---- beginning ----
+
+  private EpochRound<MvccAnswer> findPosition(Runnable then) {
+    EpochRound<MvccAnswer> asked = watches.askAllGroups();
+    round = asked;
+    loop.whenDone(
+        asked.result(),
+        (result, bug) -> {
+          if (bug != null) {
+            fail();
+          } else if (!closed) {
+            round = null;
+            beginAt(result);
+            then.run();
+            followLayout();
+          }
+        });
+    return asked;
+  }
+
+  private void beginAt(EpochRound.Result<MvccAnswer> found) {
+    closeParts();
+    positions.clear();
+    positions.putAll(KeyWatches.positionOf(found).entries());
+    begun = true;
+    for (int group : found.layout().kvGroups()) {
+      GroupWatch part = new GroupWatch(group, found.layout().slots().epochOf(group));
+      parts.put(group, part);
+      if (found.answers().get(group) instanceof MvccAnswer.Read state) {
+        part.subscribe(state);
+      } else {
+        part.join();
+      }
+    }
+  }
+
+  /**
+   * The old position stays until the client is told, so that a resumed watch tells it too. The
+   * other groups deliver changes meanwhile.
+   */
+  private void lose(String reason) {
+    if (round == null && !closed) {
+      var _ = findPosition(() -> listener.missed(position()));
+      listener.lost(reason);
+    }
+  }
+
+  // ---- groups come and go ----
+
+  void followLayout() {
+    if (!begun || closed) {
+      return;
+    }
+    Layout layout = watches.layout();
+    SlotTable slots = layout.slots();
+    List<Integer> groups = layout.kvGroups();
+    for (int group : List.copyOf(parts.keySet())) {
+      if (!groups.contains(group)) {
+        retire(group, slots);
+      }
+    }
+    for (int group : slots.groupEpochs().keySet()) {
+      if (!groups.contains(group) && !isPast(group, slots.frozenIndex(group))) {
+        lose("group " + group + " was removed before its last changes were read");
+      }
+    }
+    for (int group : groups) {
+      if (!parts.containsKey(group)) {
+        add(group, slots);
+      }
+    }
+  }
+
+  private void retire(int group, SlotTable slots) {
+    positionIn(group);
+    Optional.ofNullable(parts.remove(group)).ifPresent(GroupWatch::close);
+    if (!slots.groupEpochs().containsKey(group)) {
+      positions.remove(group); // it never had a key
+    }
+  }
+
+  private void add(int group, SlotTable slots) {
+    GroupWatch part = new GroupWatch(group, 1);
+    parts.put(group, part);
+    Long given = positions.get(group);
+    if (given == null) {
+      // Release 0.1 leaves a group out of a position until the watch has begun in it.
+      boolean founder = slots.slotCount(group) > 0 && !slots.groupEpochs().containsKey(group);
+      positions.put(group, founder ? NOT_BEGUN : 1L);
+    } else if (given == NOT_BEGUN) {
+      lose("the watch had not begun in group " + group);
+      return;
+    }
+    part.join();
+  }
+
+  /** The part of the watch in one group. */
+  private final class GroupWatch implements Feeds.Subscriber {
+    private final int group;
+
+    /** The group's epoch in the table with which the watch began. */
+    private final long firstEpoch;
+
+    private MvccAnswer.@Nullable Read state;
+    private Feeds.@Nullable Subscription subscription;
+    private boolean atMarker;
+    private boolean over;
+
+    GroupWatch(int group, long firstEpoch) {
+      this.group = group;
+      this.firstEpoch = firstEpoch;
+    }
+
+    /** Retries until the group answers. Other groups deliver changes meanwhile. */
+    void join() {
+      if (over) {
+        return;
+      }
+      loop.whenDone(
+          watches.readState(group),
+          (answer, _) -> {
+            if (over) {
+              return;
+            }
+            boolean begins = positionIn(group) == NOT_BEGUN;
+            if (answer instanceof MvccAnswer.Read now
+                && KeyWatches.epochOf(now) >= (begins ? firstEpoch : 1)) {
+              join(now, begins);
+            } else {
+              loop.retry(this::join);
+            }
+          });
+    }
+
+    private void join(MvccAnswer.Read now, boolean begins) {
+      long newest = now.result().getRevision();
+      if (begins && KeyWatches.epochOf(now) != firstEpoch) {
+        lose("slots moved before the watch began in group " + group);
+      } else if (positionIn(group) > Math.max(newest, now.index()) + 1) {
+        lose("the position is ahead of the log of group " + group);
+      } else {
+        if (begins) {
+          positions.put(group, newest + 1);
+        }
+        subscribe(now);
+        if (parts.values().stream().allMatch(part -> part.subscription != null)) {
+          report();
+        }
+      }
+    }
+
+    void subscribe(MvccAnswer.Read now) {
+      // The old one closes last, so that a shared feed does not become idle in between.
+      Feeds.Subscription old = subscription;
+      state = now;
+      subscription =
+          watches.feeds.subscribe(group, range, positions.getOrDefault(group, 1L), now, this);
+      if (old != null) {
+        old.close();
+      }
+    }
+
+    @Override
+    public boolean isReady() {
+      return !atMarker && listener.isReady();
+    }
+
+    @Override
+    public void take(List<Event> events, long next) {
+      if (!listener.isPermitted()) {
+        fail();
+        return;
+      }
+      Event marker = firstClosedMarker(events);
+      long end = marker == null ? next : marker.getKv().getModRevision();
+      positions.put(group, end);
+      if (marker != null && state != null) {
+        atMarker = true;
+        subscribe(state);
+        awaitSource(marker, FIRST_LOOK_NANOS);
+      }
+      List<Event> changes = new ArrayList<>(events.size());
+      for (Event event : events) {
+        if (!event.hasMovedIn() && event.getKv().getModRevision() < end) {
+          changes.add(event);
+        }
+      }
+      if (!changes.isEmpty()) {
+        listener.changed(changes, position());
+      } else if (marker == null) {
+        // A quiet client needs a position past the source before that group is removed.
+        report();
+      }
+    }
+
+    private @Nullable Event firstClosedMarker(List<Event> events) {
+      for (Event event : events) {
+        if (event.hasMovedIn() && !mayPass(event)) {
+          return event;
+        }
+      }
+      return null;
+    }
+
+    private boolean mayPass(Event marker) {
+      return isPast(marker.getMovedIn().getSource(), marker.getMovedIn().getFrozenIndex());
+    }
+
+    /**
+     * The source advances without a callback when it has no events for this watch, so this polls.
+     */
+    private void awaitSource(Event marker, long pauseNanos) {
+      loop.after(
+          pauseNanos,
+          () -> {
+            if (over) {
+              return;
+            }
+            if (mayPass(marker)) {
+              atMarker = false;
+              resume();
+            } else {
+              awaitSource(marker, Math.min(MAX_LOOK_NANOS, 2 * pauseNanos));
+            }
+          });
+    }
+
+    @Override
+    public void compacted() {
+      subscription = null;
+      lose("the changes of group " + group + " since the position are gone");
+    }
+
+    @Override
+    public void failed() {
+      fail();
+    }
+
+    void resume() {
+      if (subscription != null) {
+        subscription.resume();
+      }
+    }
+
+    void close() {
+      over = true;
+      if (subscription != null) {
+        subscription.close();
+        subscription = null;
+      }
+    }
+  }
+
+  // ---- positions ----
+
+  /** Brings a group's position up to date, and returns it. */
+  private long positionIn(int group) {
+    GroupWatch part = parts.get(group);
+    return part == null || part.subscription == null
+        ? positions.getOrDefault(group, NOT_BEGUN)
+        : positions.merge(group, part.subscription.next(), Math::max);
+  }
+
+  private boolean isPast(int group, long index) {
+    return positionIn(group) > index;
+  }
+
+  private WatchPosition position() {
+    for (Map.Entry<Integer, GroupWatch> part : parts.entrySet()) {
+      positionIn(part.getKey());
+    }
+    return new WatchPosition(new TreeMap<>(positions));
+  }
+
+  /** Clients take the first report as the sign that the watch has begun in all groups. */
+  private void report() {
+    if (begun && !closed && round == null && !positions.containsValue(NOT_BEGUN)) {
+      listener.reached(position());
+    }
+  }
+
+  private void reportProgress() {
+    if (closed) {
+      return;
+    }
+    if (!listener.isPermitted()) {
+      fail();
+      return;
+    }
+    if (listener.isReady()) {
+      report();
+    }
+    loop.after(PROGRESS_NANOS, this::reportProgress);
+  }
+
+  /** Resumes when the listener is ready again. May be called by any thread. */
+  public void resume() {
+    loop.execute(() -> List.copyOf(parts.values()).forEach(GroupWatch::resume));
+  }
+
+  /** Ends the watch. May be called by any thread. */
+  public void close() {
+    loop.execute(this::end);
+  }
+
+  void fail() {
+    if (!closed) {
+      end();
+      listener.ended();
+    }
+  }
+
+  private void end() {
+    closed = true;
+    watches.unregister(this);
+    closeParts();
+    if (round != null) {
+      round.stop();
+    }
+  }
+
+  private void closeParts() {
+    parts.values().forEach(GroupWatch::close);
+    parts.clear();
+  }
+}
