@@ -24,6 +24,12 @@
       <groupId>com.dynatrace.hash4j</groupId>
       <artifactId>hash4j</artifactId>
     </dependency>
+    <!-- The mover's tests run against real state machines. -->
+    <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-kv-fsm</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Logback prints the log lines of tests. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -31,4 +37,9 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <properties>
+    <!-- The simulated disk. -->
+    <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
+  </properties>
 </project>

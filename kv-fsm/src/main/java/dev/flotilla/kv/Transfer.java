@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import java.util.BitSet;
+import java.util.List;
 
 /**
  * A group's last move in one direction. Immutable: nobody changes {@code slots}.
@@ -26,7 +27,6 @@ record Transfer(
 
   static final Transfer NONE = done(0);
 
-  /** The ordinal is stored: append new phases at the end. */
   enum Phase {
     DONE,
     /** At the target. */
@@ -39,6 +39,10 @@ record Transfer(
     RELEASED,
     TRIMMING
   }
+
+  /** A phase is stored as its position here. */
+  private static final List<Phase> STORED =
+      List.of(Phase.DONE, Phase.COPYING, Phase.READY, Phase.FROZEN, Phase.RELEASED, Phase.TRIMMING);
 
   static Transfer done(long id) {
     return of(id, Phase.DONE, new BitSet(), 0);
@@ -62,7 +66,7 @@ record Transfer(
   }
 
   void writeTo(RecordWriter writer) {
-    writer.writeNumber(id).writeByte(phase.ordinal()).writeNumber(slots.cardinality());
+    writer.writeNumber(id).writeByte(STORED.indexOf(phase)).writeNumber(slots.cardinality());
     slots.stream().forEach(writer::writeNumber);
     writer.writeNumber(pages).writeFixedLong(digest).writeNumber(frozenIndex);
     writer.writeNumber(cursor.size()).writeBytes(cursor);
@@ -71,7 +75,7 @@ record Transfer(
   static Transfer readFrom(RecordReader reader) {
     long id = reader.readNumber();
     int phase = reader.readByte();
-    if (phase >= Phase.values().length) {
+    if (phase >= STORED.size()) {
       throw new IllegalStateException("a move is in the unknown phase " + phase);
     }
     BitSet slots = new BitSet();
@@ -80,7 +84,7 @@ record Transfer(
     }
     return new Transfer(
         id,
-        Phase.values()[phase],
+        STORED.get(phase),
         slots,
         reader.readNumber(),
         reader.readFixedLong(),

@@ -4,6 +4,8 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.move.MoveOptions;
+import dev.flotilla.control.move.Mover;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
@@ -33,6 +35,7 @@ public final class Driver implements AutoCloseable {
   private final RouterEnvironment environment;
   private final GroupLifecycle groups = new GroupLifecycle();
   private final ReplicaMoves replicas;
+  private final Mover mover;
 
   private @Nullable ClusterState state;
 
@@ -47,12 +50,14 @@ public final class Driver implements AutoCloseable {
       GroupCalls groups,
       NodeCalls nodes,
       RouterEnvironment environment,
-      Executor serial) {
+      Executor serial,
+      MoveOptions moves) {
     this.ports = new SerialPorts(serial);
     this.store = ports.wrap(store);
     this.nodes = ports.wrap(nodes);
     this.environment = ports.wrap(environment);
     this.replicas = new ReplicaMoves(this.nodes);
+    this.mover = new Mover(this.store, ports.wrap(groups), this.environment, moves);
   }
 
   /** Passes on each copy of the state that the node sees. May be called from any thread. */
@@ -62,6 +67,7 @@ public final class Driver implements AutoCloseable {
         return;
       }
       state = next;
+      mover.update(next);
       if (!busy) {
         round();
       }

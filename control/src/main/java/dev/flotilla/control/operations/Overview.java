@@ -17,6 +17,7 @@ import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -77,10 +78,18 @@ public record Overview(
       List<String> steps) {}
 
   /**
+   * @param phase waiting, copying, committed or aborted
    * @param trouble why it waits, or why its last attempt failed; empty = neither
+   * @param seconds since it began, failed attempts included
    */
   public record RunningMove(
-      String source, String target, int slots, String phase, String trouble) {}
+      String source,
+      String target,
+      int slots,
+      String phase,
+      String trouble,
+      long bytes,
+      long seconds) {}
 
   /**
    * @param nowMillis on the wall clock
@@ -151,19 +160,21 @@ public record Overview(
             ? Math.ceilDiv(elapsedMillis * left.slots(), moved * 1_000L)
             : Transfers.guessSeconds(left.slots(), bytes);
     List<RunningMove> moves =
-        state.moves().values().stream().map(move -> move(state, move)).toList();
+        state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = steps(state, reports);
     boolean done = left.slots() == 0 && moves.isEmpty() && steps.isEmpty();
     return new Progress(done, total, left.slots(), bytes, seconds, moves, steps);
   }
 
-  private static RunningMove move(ClusterState state, Move move) {
+  private static RunningMove move(ClusterState state, Move move, long nowMillis) {
     return new RunningMove(
         Names.ofGroup(state, move.getSource()),
         Names.ofGroup(state, move.getTarget()),
         move.getSlotsCount(),
-        "",
-        "");
+        move.getPhase().name().replace("MOVE_PHASE_", "").toLowerCase(Locale.ROOT),
+        move.getProblem(),
+        move.getBytes(),
+        Math.max(0, nowMillis - move.getStartedAtMillis()) / 1_000);
   }
 
   private static List<String> steps(ClusterState state, NodeReports reports) {

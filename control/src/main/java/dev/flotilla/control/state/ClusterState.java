@@ -45,7 +45,7 @@ public final class ClusterState {
   private ClusterState(MetaCopy copy) {
     this.copy = copy;
     table = record(StateKeys.SLOTS, ClusterLayout.parser()).orElseThrow();
-    slots = SlotTable.ofOwners(table.getSlotOwnersList(), table.getEpoch());
+    slots = SlotTable.of(table);
     level =
         record(StateKeys.LEVEL, ClusterLevel.parser())
             .orElse(ClusterLevel.newBuilder().setLevel(Levels.V0_1).build());

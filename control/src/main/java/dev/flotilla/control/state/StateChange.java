@@ -95,7 +95,11 @@ public final class StateChange {
 
   /** The state after the change, had nothing else been written. */
   public ClusterState result() {
-    long revision = basis.revision() + 1;
+    return result(basis.revision() + 1);
+  }
+
+  /** The same for a change that was committed at this revision. */
+  public ClusterState result(long revision) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(basis.copy().entries());
     writes.forEach((key, record) ->
         record.ifPresentOrElse(

@@ -3,6 +3,7 @@ package dev.flotilla.control.driver;
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.proto.control.v1.GroupState;
@@ -34,7 +35,13 @@ class DriverTest {
 
   private Driver drive() {
     Driver driver =
-        new Driver(cluster, SILENT_GROUPS, cluster, cluster.environment(), cluster.executor());
+        new Driver(
+            cluster,
+            SILENT_GROUPS,
+            cluster,
+            cluster.environment(),
+            cluster.executor(),
+            new MoveOptions(cluster::millis));
     cluster.followers.add(driver::update);
     driver.update(cluster.state);
     return driver;

@@ -1,0 +1,144 @@
+package dev.flotilla.control.move;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes one move through its steps, from its beginning or from its phase in {@code meta}. */
+final class Attempt {
+  private static final Logger LOG = LoggerFactory.getLogger(Attempt.class);
+
+  /** How long a driver that may still run is given to decide a move that it began. */
+  private static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final MoveContext context;
+  private final MoveRecords records;
+  private final MoveListener listener;
+  private final CompletableFuture<@Nullable Void> served = new CompletableFuture<>();
+  private Move move;
+  private AttemptLimits limits;
+  private boolean activated;
+  private long pauseNanos;
+
+  Attempt(MoveContext context, MoveListener listener, Move move, AttemptLimits limits) {
+    this.context = context;
+    this.records = context.records();
+    this.listener = listener;
+    this.move = move;
+    this.limits = limits;
+  }
+
+  /** The limits for the source's next attempt, once this one has ended. */
+  AttemptLimits nextLimits() {
+    return limits;
+  }
+
+  /** A target is free for its next move while the source still trims. */
+  boolean occupies(int target) {
+    return move.getTarget() == target && !activated;
+  }
+
+  /** Completes when the move is decided and a group serves its slots again. */
+  CompletableFuture<?> served() {
+    return served;
+  }
+
+  /** Runs a new move. Its slots are the most that it may take. */
+  CompletableFuture<?> begin() {
+    return Preparation.of(context, move)
+        .thenCompose(records::begin)
+        .exceptionallyCompose(failure ->
+            records.postpone(failed(MoveFailure.of(failure))).thenApply(_ -> Optional.empty()))
+        .thenCompose(begun -> begun.map(this::copy).orElse(completedFuture(false)));
+  }
+
+  private CompletableFuture<Boolean> copy(Move begun) {
+    move = begun;
+    Copy copy = new Copy(context, begun, limits, served);
+    var _ = served.thenRun(() -> copy.frozenAtNanos().ifPresent(this::pausedSince));
+    return copy.run()
+        .handle((seal, failure) -> {
+          if (failure != null) {
+            return records.abort(failed(MoveFailure.of(failure)));
+          }
+          limits = limits.afterSuccess(context.settings());
+          return records.commit(begun, seal);
+        })
+        .thenCompose(decided -> decided.thenCompose(_ -> complete()));
+  }
+
+  private void pausedSince(long frozenAtNanos) {
+    pauseNanos = context.timers().nanoTime() - frozenAtNanos;
+    listener.paused(pauseNanos);
+  }
+
+  /**
+   * Ends a move that another driver began. Its export cannot be continued, so it is aborted unless
+   * it is decided.
+   *
+   * @param abandoned whether it is older than this driver
+   */
+  CompletableFuture<?> resume(boolean abandoned) {
+    if (move.getPhase() != MovePhase.MOVE_PHASE_COPYING) {
+      return complete();
+    }
+    return context
+        .timers()
+        .sleep(abandoned ? 0 : TAKEOVER_NANOS)
+        .thenCompose(_ ->
+            records.current(move).equals(Optional.of(move))
+                ? records
+                    .abort(failed(new MoveFailure("the leader of meta has changed")))
+                    .thenCompose(_ -> complete())
+                : complete());
+  }
+
+  private CompletableFuture<Boolean> complete() {
+    Move decided = records.current(move).orElse(null);
+    if (decided == null) {
+      served.complete(null);
+      return completedFuture(false);
+    }
+    boolean committed = decided.getPhase() == MovePhase.MOVE_PHASE_COMMITTED;
+    return new Completion(context, decided)
+        .run(() -> {
+          activated = committed;
+          served.complete(null);
+        })
+        .thenCompose(_ -> records.end(decided, pauseNanos))
+        .thenApply(ended -> {
+          if (ended && committed) {
+            LOG.info("event=move-done {} keys={}", describe(), decided.getKeys());
+            listener.completed(decided);
+          }
+          return ended;
+        });
+  }
+
+  private Move failed(MoveFailure failure) {
+    if (failure.isTooBusy()) {
+      limits = limits.afterTooBusy(move.getSlotsCount());
+    }
+    Move failed =
+        move.toBuilder().setFailures(move.getFailures() + 1).setProblem(failure.reason()).build();
+    LOG.warn("event=move-failed {} why=\"{}\"", describe(), failure.reason());
+    listener.failed(failed);
+    return failed;
+  }
+
+  private String describe() {
+    return "id=%s source=%s target=%s slots=%s"
+        .formatted(
+            move.getId(),
+            context.steps().name(move.getSource()),
+            context.steps().name(move.getTarget()),
+            move.getSlotsCount());
+  }
+}

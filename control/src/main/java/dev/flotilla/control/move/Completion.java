@@ -1,0 +1,176 @@
+package dev.flotilla.control.move;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.kv.v1.Abort;
+import dev.flotilla.proto.kv.v1.Activate;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.proto.kv.v1.Release;
+import dev.flotilla.proto.kv.v1.Trim;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out a decision. There is no way back, so every step is repeated until it succeeds or
+ * another driver has ended the move.
+ */
+final class Completion {
+  private static final Logger LOG = LoggerFactory.getLogger(Completion.class);
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** A step that fails for this long is recorded as the move's problem, at most once as long. */
+  private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** Another leader of the source may hold the sealed records, so the survey is repeated. */
+  private static final long RESURVEY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** Deleting a record costs about this fraction of copying it. */
+  private static final int TRIMS_PER_COPY = 4;
+
+  private final MoveContext context;
+  private final GroupSteps steps;
+  private final Move move;
+  private ByteString cursor = ByteString.EMPTY;
+  private long digest;
+  private String reported = "";
+  private CompletableFuture<?> reporting = completedFuture(true);
+
+  Completion(MoveContext context, Move decided) {
+    this.context = context;
+    this.steps = context.steps();
+    this.move = decided;
+  }
+
+  /**
+   * Completes when only the move's record is left.
+   *
+   * @param served called when a group serves the slots again
+   */
+  CompletableFuture<?> run(Runnable served) {
+    int source = move.getSource();
+    int target = move.getTarget();
+    if (move.getPhase() == MovePhase.MOVE_PHASE_ABORTED) {
+      return CompletableFuture.allOf(
+          tell(source, step().setAbort(Abort.newBuilder())).thenRun(served),
+          tell(target, step().setAbort(Abort.newBuilder().setIncoming(true)))
+              .thenCompose(_ -> trim(target)));
+    }
+    Activate.Builder activate = Activate.newBuilder().setEpoch(move.getEpoch()).setSource(source);
+    return CompletableFuture.allOf(
+            tell(target, step().setActivate(activate)).thenRun(served),
+            tell(source, step().setRelease(Release.newBuilder().setEpoch(move.getEpoch()))))
+        .thenCompose(_ -> insist(this::verify))
+        .thenCompose(_ ->
+            // Two at a time keep the source busy while an answer travels.
+            move.getKeys() > context.settings().trimRecords()
+                ? CompletableFuture.allOf(trim(source), trim(source))
+                : trim(source));
+  }
+
+  private static MoveCommand.Builder step() {
+    return MoveCommand.newBuilder();
+  }
+
+  private CompletableFuture<@Nullable Void> tell(int group, MoveCommand.Builder step) {
+    return insist(() ->
+        steps
+            .command(group, move.getId(), step)
+            .thenApply(result -> {
+              if (!isPast(result)) {
+                steps.require(group, result);
+              }
+              return true;
+            }));
+  }
+
+  private static boolean isPast(MoveResult result) {
+    return result.getStatus() == MoveStatus.MOVE_STATUS_PAST;
+  }
+
+  /** One step of comparing what the source is about to delete with what the target has sealed. */
+  private CompletableFuture<Boolean> verify() {
+    int source = move.getSource();
+    return steps
+        .survey(source, move.getId(), move.getSlotsList(), cursor)
+        .thenCompose(result -> {
+          if (isPast(result)) {
+            return completedFuture(true); // an earlier driver has compared them
+          }
+          digest += steps.require(source, result).getDigest();
+          cursor = result.getNext();
+          if (!cursor.isEmpty()) {
+            return context.throttle().pay(move, 0, Preparation.SURVEY_COST).thenApply(_ -> false);
+          }
+          if (digest == move.getDigest()) {
+            return completedFuture(true);
+          }
+          digest = 0;
+          report(steps.name(source) + " keeps the moved slots: they differ from what was copied");
+          return context.timers().sleep(RESURVEY_NANOS).thenApply(_ -> false);
+        });
+  }
+
+  private CompletableFuture<@Nullable Void> trim(int group) {
+    int records = context.settings().trimRecords();
+    MoveCommand.Builder trim = step().setTrim(Trim.newBuilder().setMaxRecords(records));
+    return insist(() ->
+        steps
+            .command(group, move.getId(), trim)
+            .thenCompose(result ->
+                steps.require(group, result).getTrimmed()
+                    ? completedFuture(true)
+                    : context
+                        .throttle()
+                        .pay(move, 0, records / TRIMS_PER_COPY)
+                        .thenApply(_ -> false)));
+  }
+
+  /** Repeats the step until it answers true. */
+  private CompletableFuture<@Nullable Void> insist(Supplier<CompletableFuture<Boolean>> step) {
+    Timers timers = context.timers();
+    var retries =
+        new Object() {
+          int failures;
+          long sinceNanos = timers.nanoTime();
+        };
+    return Timers.until(() -> {
+      if (context.records().current(move).isEmpty()) {
+        return completedFuture(true);
+      }
+      if (retries.failures == 0) {
+        retries.sinceNanos = timers.nanoTime();
+      }
+      return step.get()
+          .thenApply(done -> {
+            retries.failures = 0;
+            return done;
+          })
+          .exceptionallyCompose(failure -> {
+            if (timers.nanoTime() - retries.sinceNanos >= REPORT_NANOS) {
+              retries.sinceNanos = timers.nanoTime();
+              report(MoveFailure.of(failure).reason());
+            }
+            return timers
+                .sleep(timers.backoffNanos(retries.failures++, MAX_BACKOFF_NANOS))
+                .thenApply(_ -> false);
+          });
+    });
+  }
+
+  private void report(String problem) {
+    if (!problem.equals(reported) && reporting.isDone()) {
+      reported = problem;
+      LOG.warn("event=move-stuck id={} why=\"{}\"", move.getId(), problem);
+      reporting = context.records().report(move, problem);
+    }
+  }
+}

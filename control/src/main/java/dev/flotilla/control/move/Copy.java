@@ -1,0 +1,206 @@
+package dev.flotilla.control.move;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.kv.v1.Export;
+import dev.flotilla.proto.kv.v1.Freeze;
+import dev.flotilla.proto.kv.v1.ImportPage;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.proto.kv.v1.Page;
+import dev.flotilla.proto.kv.v1.Seal;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** A move from its first page to its seal. Any trouble fails it. */
+final class Copy {
+  /** Pages that the target may have before it while the next one is exported. */
+  private static final int WINDOW = 2;
+
+  /** The copy does not converge if so many pages in a row leave no smaller backlog. */
+  private static final int MAX_STALLS = 8;
+
+  /** Slots may grow by so many pages during their scan before that counts as growth. */
+  private static final int SLACK_PAGES = 16;
+
+  private final MoveContext context;
+  private final GroupSteps steps;
+  private final Move move;
+  private final AttemptLimits limits;
+  private final CompletableFuture<?> served;
+  private final CompletableFuture<Seal> sealed = new CompletableFuture<>();
+
+  /** Each completes after those before it. */
+  private final Deque<CompletableFuture<MoveResult>> imports = new ArrayDeque<>();
+
+  private long pages;
+  private long copiedBytes;
+  private boolean scanned;
+  private boolean hasTurn;
+  private long smallestBacklog = Long.MAX_VALUE;
+  private int stalls;
+  private OptionalLong frozenAtNanos = OptionalLong.empty();
+
+  /**
+   * @param served completes when the move is decided and a group serves the slots again
+   */
+  Copy(MoveContext context, Move move, AttemptLimits limits, CompletableFuture<?> served) {
+    this.context = context;
+    this.steps = context.steps();
+    this.move = move;
+    this.limits = limits;
+    this.served = served;
+  }
+
+  /** Completes when the target is ready. */
+  CompletableFuture<Seal> run() {
+    failWith(Timers.until(() -> sealed.isDone() ? completedFuture(true) : copyPage()));
+    return sealed;
+  }
+
+  /** When Freeze was sent. */
+  OptionalLong frozenAtNanos() {
+    return frozenAtNanos;
+  }
+
+  private void failWith(CompletableFuture<?> step) {
+    var _ =
+        step.whenComplete((_, failure) -> {
+          if (failure != null) {
+            sealed.completeExceptionally(failure);
+          }
+        });
+  }
+
+  private CompletableFuture<Boolean> copyPage() {
+    int pageBytes = context.settings().pageBytes();
+    Export.Builder export =
+        Export.newBuilder()
+            .addAllSlots(move.getSlotsList())
+            .setPage(++pages)
+            .setMaxBytes(
+                isThrottled() && context.throttle().isLoaded(move) ? pageBytes / 4 : pageBytes);
+    return steps
+        .query(move.getSource(), move.getId(), MoveQuery.newBuilder().setExport(export))
+        .thenCompose(result ->
+            sealed.isDone()
+                ? completedFuture(true)
+                : exported(steps.require(move.getSource(), result)));
+  }
+
+  /** Catching up is never throttled, and neither is the scan of slots that grow quickly. */
+  private boolean isThrottled() {
+    return limits.throttled() && !scanned && !hasGrown(2);
+  }
+
+  private boolean hasGrown(int factor) {
+    return copiedBytes
+        > factor * (move.getBytes() + (long) SLACK_PAGES * context.settings().pageBytes());
+  }
+
+  private CompletableFuture<Boolean> exported(MoveResult result) {
+    Page page = result.getPage();
+    CompletableFuture<MoveResult> imported = importInOrder(page);
+    if (page.hasSeal()) {
+      return imported.thenApply(_ -> {
+        sealed.complete(page.getSeal());
+        return true;
+      });
+    }
+    copiedBytes += page.getRecords().size();
+    scanned = result.getScanned();
+    CompletableFuture<?> room = imports.size() > WINDOW ? imports.remove() : completedFuture(true);
+    return room.thenCombine(beforeNextPage(result, imported), (_, _) -> false);
+  }
+
+  private CompletableFuture<?> beforeNextPage(MoveResult result, CompletableFuture<?> imported) {
+    if (frozenAtNanos.isPresent()) {
+      return completedFuture(true);
+    }
+    if (!scanned && !hasGrown(8)) {
+      Page page = result.getPage();
+      return isThrottled()
+          ? context.throttle().pay(move, page.getRecords().size(), page.getCount())
+          : completedFuture(true);
+    }
+    if (!hasTurn) {
+      hasTurn = true;
+      CompletableFuture<@Nullable Void> turn = context.turns().take(served);
+      if (!turn.isDone()) {
+        return turn; // the backlog grows meanwhile, so another page follows
+      }
+    }
+    long backlog = result.getBacklogBytes();
+    if (scanned && backlog <= context.settings().backlogBytes()) {
+      return freeze(imported, limits.freezeNanos());
+    }
+    stalls = backlog < smallestBacklog ? 0 : stalls + 1;
+    smallestBacklog = Math.min(smallestBacklog, backlog);
+    if (scanned && stalls < MAX_STALLS) {
+      return completedFuture(true);
+    }
+    if (move.getSlotsCount() > 1) {
+      throw MoveFailure.tooBusy("the slots change faster than they are copied");
+    }
+    return freeze(imported, Math.max(limits.freezeNanos(), AttemptLimits.MAX_FREEZE_NANOS));
+  }
+
+  private CompletableFuture<?> freeze(CompletableFuture<?> imported, long limitNanos) {
+    return imported
+        .thenCompose(_ -> context.records().confirm(move))
+        .thenCompose(undecided -> {
+          if (!undecided || sealed.isDone()) {
+            throw new MoveFailure("another driver has aborted the move");
+          }
+          frozenAtNanos = OptionalLong.of(context.timers().nanoTime());
+          String late = "no seal within " + TimeUnit.NANOSECONDS.toMillis(limitNanos) + " ms";
+          context
+              .timers()
+              .after(limitNanos, () -> sealed.completeExceptionally(MoveFailure.tooBusy(late)));
+          Freeze.Builder freeze = Freeze.newBuilder().addAllSlots(move.getSlotsList());
+          return steps.command(
+              move.getSource(), move.getId(), MoveCommand.newBuilder().setFreeze(freeze));
+        })
+        .thenApply(result -> steps.require(move.getSource(), result));
+  }
+
+  /** Sends the page at once, and again if it has overtaken the one before it. */
+  private CompletableFuture<MoveResult> importInOrder(Page page) {
+    CompletableFuture<?> previous = imports.isEmpty() ? completedFuture(true) : imports.getLast();
+    CompletableFuture<MoveResult> sent = send(page);
+    CompletableFuture<MoveResult> imported =
+        previous
+            .thenCompose(_ -> sent)
+            .thenCompose(result ->
+                result.getStatus() == MoveStatus.MOVE_STATUS_OUT_OF_ORDER ? send(page) : sent)
+            .thenApply(result -> steps.require(move.getTarget(), result));
+    failWith(imported);
+    imports.add(imported);
+    return imported;
+  }
+
+  /** Repeats the last page until the target's time has reached it, or the freeze has timed out. */
+  private CompletableFuture<MoveResult> send(Page page) {
+    ImportPage.Builder step =
+        ImportPage.newBuilder().addAllSlots(move.getSlotsList()).setPage(page);
+    return steps
+        .command(move.getTarget(), move.getId(), MoveCommand.newBuilder().setImportPage(step))
+        .thenCompose(result -> {
+          if (result.getStatus() != MoveStatus.MOVE_STATUS_EARLY || sealed.isDone()) {
+            return completedFuture(result);
+          }
+          long behindMillis = page.getSeal().getClockMillis() - result.getClockMillis();
+          return context
+              .timers()
+              .sleep(TimeUnit.MILLISECONDS.toNanos(behindMillis))
+              .thenCompose(_ -> send(page));
+        });
+  }
+}

@@ -1,0 +1,80 @@
+package dev.flotilla.control.move;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.proto.kv.v1.Survey;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+
+/** Sends the steps of a move to a group. Futures fail with a {@link MoveFailure}. */
+final class GroupSteps {
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final GroupCalls calls;
+  private final Throttle throttle;
+  private final IntFunction<String> names;
+
+  GroupSteps(GroupCalls calls, Throttle throttle, IntFunction<String> names) {
+    this.calls = calls;
+    this.throttle = throttle;
+    this.names = names;
+  }
+
+  CompletableFuture<MoveResult> command(int group, long moveId, MoveCommand.Builder step) {
+    ByteString bytes = step.setMoveId(moveId).build().toByteString();
+    return parsed(group, calls.command(group, bytes, TIMEOUT_NANOS));
+  }
+
+  CompletableFuture<MoveResult> query(int group, long moveId, MoveQuery.Builder query) {
+    ByteString bytes = query.setMoveId(moveId).build().toByteString();
+    return parsed(group, calls.query(group, bytes, TIMEOUT_NANOS))
+        .thenApply(result -> {
+          throttle.observe(group, result.getRequests());
+          return result;
+        });
+  }
+
+  CompletableFuture<MoveResult> survey(
+      int group, long moveId, List<Integer> slots, ByteString from) {
+    Survey.Builder survey = Survey.newBuilder().addAllSlots(slots).setFrom(from);
+    return query(group, moveId, MoveQuery.newBuilder().setSurvey(survey));
+  }
+
+  private CompletableFuture<MoveResult> parsed(int group, CompletableFuture<ByteString> answer) {
+    return answer.handle((bytes, failure) -> {
+      if (failure != null) {
+        throw new MoveFailure(
+            name(group) + " does not answer: " + MoveFailure.of(failure).reason());
+      }
+      try {
+        return MoveResult.parseFrom(bytes);
+      } catch (InvalidProtocolBufferException e) {
+        throw new MoveFailure("the answer of " + name(group) + " cannot be read");
+      }
+    });
+  }
+
+  /**
+   * @throws MoveFailure unless the step succeeded
+   */
+  MoveResult require(int group, MoveResult result) {
+    if (result.getStatus() == MoveStatus.MOVE_STATUS_OK) {
+      return result;
+    }
+    String reason = name(group) + " refused: " + result.getMessage();
+    throw result.getStatus() == MoveStatus.MOVE_STATUS_OVERRUN
+        ? MoveFailure.tooBusy(reason)
+        : new MoveFailure(reason);
+  }
+
+  String name(int group) {
+    return names.apply(group);
+  }
+}

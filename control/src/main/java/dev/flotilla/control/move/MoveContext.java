@@ -1,0 +1,10 @@
+package dev.flotilla.control.move;
+
+/** What all moves of one mover share. */
+record MoveContext(
+    MoveSettings settings,
+    Timers timers,
+    Throttle throttle,
+    FreezeTurns turns,
+    GroupSteps steps,
+    MoveRecords records) {}

@@ -1,0 +1,44 @@
+package dev.flotilla.control.move;
+
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+
+/** Why a step did not succeed, in words for an operator. */
+final class MoveFailure extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+  private static final int MAX_MESSAGE_CHARS = 300;
+
+  private final boolean tooBusy;
+
+  private MoveFailure(String message, boolean tooBusy) {
+    super(message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS)), null, false, false);
+    this.tooBusy = tooBusy;
+  }
+
+  MoveFailure(String message) {
+    this(message, false);
+  }
+
+  /** The slots change faster than this attempt could follow. */
+  static MoveFailure tooBusy(String message) {
+    return new MoveFailure(message, true);
+  }
+
+  static MoveFailure of(Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    return cause instanceof MoveFailure known
+        ? known
+        : new MoveFailure(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+  }
+
+  boolean isTooBusy() {
+    return tooBusy;
+  }
+
+  String reason() {
+    return Objects.requireNonNull(getMessage());
+  }
+}

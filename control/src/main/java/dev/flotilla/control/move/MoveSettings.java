@@ -1,0 +1,46 @@
+package dev.flotilla.control.move;
+
+import java.time.Duration;
+
+/**
+ * The sizes and limits of moves.
+ *
+ * @param maxSlots of a move; a quarter of it under load
+ * @param maxBytes of a move, unless it has one slot
+ * @param parallelMoves in the whole cluster
+ * @param pageBytes of a page; a quarter of it under load
+ * @param backlogBytes the slots are frozen once no more than this is left to copy
+ * @param trimRecords deleted by one log entry; at most 1,000
+ * @param bytesPerSecond of all moves under load together
+ * @param recordsPerSecond of all moves under load together
+ * @param freezeLimit a first attempt is aborted if its slots are frozen this long without a seal
+ */
+public record MoveSettings(
+    int maxSlots,
+    long maxBytes,
+    int parallelMoves,
+    int pageBytes,
+    int backlogBytes,
+    int trimRecords,
+    long bytesPerSecond,
+    long recordsPerSecond,
+    Duration freezeLimit) {
+
+  public static final MoveSettings DEFAULT =
+      new MoveSettings(
+          256, 32 << 20, 4, 256 << 10, 64 << 10, 1_000, 16 << 20, 20_000, Duration.ofMillis(300));
+
+  public MoveSettings {
+    if (maxSlots < 1
+        || maxBytes < 1
+        || parallelMoves < 1
+        || pageBytes < 1
+        || backlogBytes < 0
+        || trimRecords < 1
+        || bytesPerSecond < 1
+        || recordsPerSecond < 1
+        || !freezeLimit.isPositive()) {
+      throw new IllegalArgumentException("the limits of a move must be positive");
+    }
+  }
+}

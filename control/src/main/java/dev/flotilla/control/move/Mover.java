@@ -1,0 +1,196 @@
+package dev.flotilla.control.move;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.level.Levels;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Chooses and runs the moves that bring the table to {@link ClusterState#wantedSlots()}. Each move
+ * is chosen from the newest state, so the wanted state may change at any time. It stops when its
+ * connections and timers stop calling back.
+ */
+public final class Mover {
+  private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The first retry of a move waits as long as this many retries of a single step. */
+  private static final int BACKOFF_HEAD_START = 3;
+
+  private final MoveOptions options;
+  private final MoveContext context;
+  private final MoveRecords records;
+
+  // All by source.
+  private final SortedMap<Integer, Attempt> running = new TreeMap<>();
+  private final Map<Integer, AttemptLimits> limits = new TreeMap<>();
+
+  /** Sources that wait after a failure, or whose record is being deleted. */
+  private final SortedSet<Integer> resting = new TreeSet<>();
+
+  /** The ring is computed once for each set of groups. */
+  private Map<Integer, GroupSpec> ringOf = new TreeMap<>();
+
+  private @Nullable SlotTable ring;
+  private long firstRevision;
+  private boolean scheduled;
+
+  public Mover(
+      StateStore store, GroupCalls groups, RouterEnvironment environment, MoveOptions options) {
+    this.options = options;
+    Timers timers = new Timers(environment);
+    Throttle throttle = new Throttle(options.settings(), timers);
+    records = new MoveRecords(store, timers);
+    context =
+        new MoveContext(
+            options.settings(),
+            timers,
+            throttle,
+            new FreezeTurns(timers),
+            new GroupSteps(groups, throttle, this::nameOf),
+            records);
+  }
+
+  private String nameOf(int group) {
+    GroupSpec spec = records.state().specs().get(group);
+    return spec == null ? "group " + group : spec.getName();
+  }
+
+  /** Passes on each copy of the state that the driver sees. */
+  public void update(ClusterState state) {
+    if (firstRevision == 0) {
+      firstRevision = state.revision();
+    }
+    records.learn(state);
+    planSoon();
+  }
+
+  /** Never plans inside a callback of a move, which may itself be inside {@link #plan}. */
+  private void planSoon() {
+    if (!scheduled) {
+      scheduled = true;
+      context.timers().after(0, this::plan);
+    }
+  }
+
+  private void plan() {
+    scheduled = false;
+    ClusterState state = records.state();
+    if (state.level() < Levels.V0_2 || !state.movesAllowed()) {
+      return;
+    }
+    Misplaced misplaced = new Misplaced(state, ring(state));
+    for (int source : state.moves().keySet()) {
+      if (!running.containsKey(source)) {
+        records.of(source).ifPresent(move -> takeOver(move, misplaced));
+      }
+    }
+    for (int source : misplaced.sources()) {
+      Move last = state.moves().get(source);
+      if (running.size() < options.settings().parallelMoves()
+          && !running.containsKey(source)
+          && !resting.contains(source)) {
+        start(source, last, misplaced.leaving(source));
+      }
+    }
+  }
+
+  private SlotTable ring(ClusterState state) {
+    if (ring == null || !ringOf.equals(state.specs())) {
+      ringOf = state.specs();
+      ring = state.wantedSlots();
+    }
+    return ring;
+  }
+
+  private void takeOver(Move move, Misplaced misplaced) {
+    int source = move.getSource();
+    if (move.getPhase() != MovePhase.MOVE_PHASE_WAITING) {
+      Attempt attempt = attempt(move);
+      track(source, attempt, attempt.resume(move.getId() <= firstRevision));
+    } else if (!misplaced.leaving(source).containsKey(move.getTarget())
+        && !resting.contains(source)) {
+      rest(source, records.forget(move));
+    }
+  }
+
+  /**
+   * @param last the record of the source's failed attempts
+   */
+  private void start(int source, @Nullable Move last, SortedMap<Integer, List<Integer>> leaving) {
+    List<Integer> free =
+        leaving.keySet().stream()
+            .filter(target -> running.values().stream().noneMatch(other -> other.occupies(target)))
+            .toList();
+    if (free.isEmpty()) {
+      return;
+    }
+    Move.Builder move =
+        last != null
+            ? last.toBuilder()
+            : Move.newBuilder()
+                .setSource(source)
+                .setStartedAtMillis(options.wallMillis().getAsLong());
+    // A target that is down must not hold up the source's other moves.
+    int target = free.get(move.getFailures() % free.size());
+    List<Integer> slots = leaving.getOrDefault(target, List.of());
+    int count = Math.min(slots.size(), limitsOf(source).maxSlots());
+    Attempt attempt = attempt(move.setTarget(target).addAllSlots(slots.subList(0, count)).build());
+    track(source, attempt, attempt.begin());
+  }
+
+  private Attempt attempt(Move move) {
+    return new Attempt(context, options.listener(), move, limitsOf(move.getSource()));
+  }
+
+  private AttemptLimits limitsOf(int source) {
+    return limits.getOrDefault(source, AttemptLimits.first(options.settings()));
+  }
+
+  private void track(int source, Attempt attempt, CompletableFuture<?> ended) {
+    running.put(source, attempt);
+    var _ = attempt.served().thenRun(this::planSoon);
+    var _ =
+        ended.whenComplete((_, failure) -> {
+          running.remove(source);
+          limits.put(source, attempt.nextLimits());
+          int failures = records.of(source).map(Move::getFailures).orElse(0);
+          if (failure != null) {
+            LOG.error("event=mover-failed source={}", nameOf(source), failure);
+            rest(source, context.timers().sleep(MAX_BACKOFF_NANOS));
+            return;
+          }
+          if (failures > 0) {
+            Timers timers = context.timers();
+            long nanos = timers.backoffNanos(failures + BACKOFF_HEAD_START, MAX_BACKOFF_NANOS);
+            rest(source, timers.sleep(nanos));
+          }
+          planSoon();
+        });
+  }
+
+  private void rest(int source, CompletableFuture<?> until) {
+    resting.add(source);
+    var _ =
+        until.whenComplete((_, _) -> {
+          resting.remove(source);
+          planSoon();
+        });
+  }
+}

@@ -1,0 +1,114 @@
+package dev.flotilla.control.move;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.SlotSize;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Before a move begins: checks both groups' clocks, and cuts its slots to the size limit. */
+final class Preparation {
+  /** What one step of a survey costs, in copied records. */
+  static final int SURVEY_COST = 256;
+
+  /** Keys would expire that much early at the target, or its seal would wait that long. */
+  private static final long MAX_SKEW_MILLIS = 200;
+
+  /** Ends the survey of a slot that grows as fast as it is read. */
+  private static final int MAX_SURVEY_STEPS = 4_096;
+
+  private final MoveContext context;
+  private final GroupSteps steps;
+  private final Move wanted;
+  private List<Integer> slots;
+  private ByteString cursor = ByteString.EMPTY;
+  private int surveySteps;
+
+  /** The slot being read, as far as it has been. */
+  private final SlotSize.Builder open = SlotSize.newBuilder();
+
+  // Of the slots before it.
+  private long keys;
+  private long bytes;
+
+  private Preparation(MoveContext context, Move wanted) {
+    this.context = context;
+    this.steps = context.steps();
+    this.wanted = wanted;
+    this.slots = wanted.getSlotsList();
+  }
+
+  /** Returns the move with a first part of its slots, and their size. */
+  static CompletableFuture<Move> of(MoveContext context, Move wanted) {
+    Preparation preparation = new Preparation(context, wanted);
+    return preparation.compareClocks().thenCompose(_ -> preparation.measure());
+  }
+
+  private CompletableFuture<Long> compareClocks() {
+    long startNanos = context.timers().nanoTime();
+    return clockOf(wanted.getSource())
+        .thenCombine(
+            clockOf(wanted.getTarget()),
+            (source, target) -> {
+              long elapsed =
+                  TimeUnit.NANOSECONDS.toMillis(context.timers().nanoTime() - startNanos);
+              long skew = Math.abs(source - target) - elapsed;
+              if (skew > MAX_SKEW_MILLIS) {
+                throw new MoveFailure(
+                    "the clocks of %s and %s differ by %s ms; at most %s are allowed"
+                        .formatted(
+                            steps.name(wanted.getSource()),
+                            steps.name(wanted.getTarget()),
+                            skew,
+                            MAX_SKEW_MILLIS));
+              }
+              return skew;
+            });
+  }
+
+  private CompletableFuture<Long> clockOf(int group) {
+    return steps
+        .survey(group, 0, List.of(), ByteString.EMPTY)
+        .thenApply(result -> steps.require(group, result).getClockMillis());
+  }
+
+  private CompletableFuture<Move> measure() {
+    if (context.throttle().isLoaded(wanted)) {
+      slots = slots.subList(0, Math.clamp(context.settings().maxSlots() / 4, 1, slots.size()));
+    }
+    return Timers.until(
+            () -> steps.survey(wanted.getSource(), 0, slots, cursor).thenCompose(this::surveyed))
+        .thenApply(_ ->
+            wanted.toBuilder()
+                .clearSlots()
+                .addAllSlots(slots)
+                .setKeys(keys + open.getKeys())
+                .setBytes(bytes + open.getBytes())
+                .build());
+  }
+
+  private CompletableFuture<Boolean> surveyed(MoveResult result) {
+    for (SlotSize size : steps.require(wanted.getSource(), result).getSizesList()) {
+      if (size.getSlot() != open.getSlot()) {
+        keys += open.getKeys();
+        bytes += open.getBytes();
+        open.clear().setSlot(size.getSlot());
+      }
+      open.setKeys(open.getKeys() + size.getKeys()).setBytes(open.getBytes() + size.getBytes());
+      if (bytes > 0 && bytes + open.getBytes() > context.settings().maxBytes()) {
+        slots = slots.subList(0, slots.indexOf(size.getSlot()));
+        open.clear();
+        return completedFuture(true);
+      }
+    }
+    cursor = result.getNext();
+    if (cursor.isEmpty() || ++surveySteps == MAX_SURVEY_STEPS) {
+      return completedFuture(true);
+    }
+    return context.throttle().pay(wanted, 0, SURVEY_COST).thenApply(_ -> false);
+  }
+}

@@ -1,0 +1,65 @@
+package dev.flotilla.control.move;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Waiting and repeating, as futures. */
+final class Timers {
+  private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final RouterEnvironment environment;
+
+  Timers(RouterEnvironment environment) {
+    this.environment = environment;
+  }
+
+  long nanoTime() {
+    return environment.ticker().nanoTime();
+  }
+
+  RouterEnvironment.Cancellable after(long nanos, Runnable task) {
+    return environment.timer().after(nanos, task);
+  }
+
+  CompletableFuture<@Nullable Void> sleep(long nanos) {
+    CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+    if (nanos <= 0) {
+      done.complete(null);
+    } else {
+      after(nanos, () -> done.complete(null));
+    }
+    return done;
+  }
+
+  /** Doubles with each failure, up to the limit. Jitter keeps two drivers out of step. */
+  long backoffNanos(int failures, long maxNanos) {
+    long nanos = Math.min(FIRST_BACKOFF_NANOS << Math.clamp(failures, 0, 20), maxNanos);
+    return nanos / 2 + environment.random().nextLong(nanos / 2 + 1);
+  }
+
+  /** Runs the step until it answers true or fails. Memory does not grow with the repetitions. */
+  static CompletableFuture<@Nullable Void> until(Supplier<CompletableFuture<Boolean>> step) {
+    CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+    repeat(step, done);
+    return done;
+  }
+
+  private static void repeat(
+      Supplier<CompletableFuture<Boolean>> step, CompletableFuture<@Nullable Void> done) {
+    var _ =
+        CompletableFuture.completedFuture(step)
+            .thenCompose(Supplier::get)
+            .whenComplete((finished, failure) -> {
+              if (failure != null) {
+                done.completeExceptionally(failure);
+              } else if (finished) {
+                done.complete(null);
+              } else {
+                repeat(step, done);
+              }
+            });
+  }
+}
