@@ -1,5 +1,7 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.state.ExecutedCommand;
+import dev.flotilla.proto.kv.v1.Format1Commands;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.state.Messages;
@@ -37,6 +39,9 @@ final class CommandExecutor {
   private final KeyValues keyValues;
   private final MoveExecutor moves;
 
+  /** False while commands of format 1 are executed. */
+  private boolean fingerprints = true;
+
   CommandExecutor(KvState state, SessionTable sessions, KeyValues keyValues, MoveExecutor moves) {
     this.moves = moves;
     this.state = state;
@@ -53,14 +58,23 @@ final class CommandExecutor {
     Command command = Messages.parse(Command.parser(), bytes);
     if (!fromClient && (command == null || command.getOpCase() == Command.OpCase.OP_NOT_SET)) {
       MoveCommand step = MoveExecutor.parse(bytes);
-      if (step == null) {
-        throw new IllegalStateException("the log holds a command of a later version; upgrade");
-      }
-      return moves.execute(step);
+      return step == null ? executeMigrated(bytes) : moves.execute(step);
     }
-    if (command == null) {
-      return invalid("not a command");
+    return command == null ? invalid("not a command") : execute(command, fromClient);
+  }
+
+  private CommandResult executeMigrated(byte[] bytes) {
+    Format1Commands migrated = Messages.parse(Format1Commands.parser(), bytes);
+    if (migrated == null || migrated.getCommandsCount() == 0) {
+      throw new IllegalStateException("the log holds a command of a later version; upgrade");
     }
+    fingerprints = false;
+    migrated.getCommandsList().forEach(command -> execute(command, false));
+    fingerprints = true;
+    return withEpoch(Status.STATUS_OK);
+  }
+
+  private CommandResult execute(Command command, boolean fromClient) {
     return switch (command.getOpCase()) {
       case PUT -> put(command, command.getPut());
       case DELETE -> delete(command, command.getDelete());
@@ -174,7 +188,7 @@ final class CommandExecutor {
                 KeyCodec.session(slot, command.getClientIdHigh(), command.getClientIdLow()),
                 command.getSeq(),
                 command.getAckedBelow(),
-                CommandFingerprint.of(command)),
+                fingerprints ? CommandFingerprint.of(command) : ExecutedCommand.NO_FINGERPRINT),
             () -> effect.apply(slot, dataKey).encode());
     return switch (answer) {
       case SessionTable.Given given -> KeyResult.decode(given.bytes()).toProto();

@@ -10,6 +10,12 @@ package dev.flotilla.kv.state;
  * ids are secret for that reason.
  */
 public record ExecutedCommand(int fingerprint, byte[] answer) {
+  /** Of commands of format 1, which had none. It matches every command. */
+  public static final int NO_FINGERPRINT = 0;
+
+  boolean matches(int other) {
+    return fingerprint == other || fingerprint == NO_FINGERPRINT;
+  }
 
   static ExecutedCommand decode(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes);

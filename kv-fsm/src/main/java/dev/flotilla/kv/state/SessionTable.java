@@ -84,7 +84,7 @@ public final class SessionTable {
     byte[] record = found.session.answer(seq);
     if (record != null) {
       ExecutedCommand before = ExecutedCommand.decode(record);
-      return before.fingerprint() == command.fingerprint()
+      return before.matches(command.fingerprint())
           ? new Given(before.answer())
           : new Invalid(
               "this client has sent another command with the number "

@@ -168,6 +168,7 @@ public final class ClusterTable {
         "kind", row.group().kind().text(),
         "pid", member.node().status().getPid(),
         "role", member.state().name(),
+        "part", member.state().name(), // its earlier name
         "term", member.replica().getTerm(),
         "leader", leader == 0 ? null : config.nodeName(leader),
         "commitIndex", member.replica().getCommitIndex(),

@@ -1,5 +1,9 @@
 package dev.flotilla.launcher.cluster;
 
+import java.util.Set;
+import dev.flotilla.server.upgrade.NodeFolder;
+import dev.flotilla.raft.env.NodeIdentityFile;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
@@ -113,11 +117,41 @@ public final class DataDirectory {
         stored -> {
           ClusterConfig wanted =
               stored.isPresent()
-                  ? layout.config(path, stored.get())
+                  ? layout.config(path, withAllGroups(stored.get()))
                   : layout.config(newClusterId(), path);
           stored.ifPresent(before -> requireSameShape(before, wanted));
           return secure && wanted.security().tls() == null ? withTls(wanted) : wanted;
         });
+  }
+
+  /** Only the migration from format 1 founds a group that the file gains. */
+  private static ClusterConfig withAllGroups(ClusterConfig stored) {
+    return formats(stored).contains(NodeIdentityFile.FORMAT_1)
+        ? LocalLayout.withEtcdGroup(stored)
+        : stored;
+  }
+
+  /** The formats of the nodes' folders; see {@link NodeFolder#formatOf}. */
+  public static Set<Integer> formats(ClusterConfig config) {
+    return config.nodes().stream()
+        .map(node -> NodeFolder.formatOf(config, node))
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * An earlier {@code flotilla up} rewrites the file before it looks at the folders. So the file
+   * itself turns it away, once there is no way back.
+   */
+  private static String text(ClusterConfig config) {
+    Set<Integer> formats = formats(config);
+    return formats.contains(Levels.V0_1) && !formats.contains(Levels.NEWEST)
+        ? ClusterYaml.write(config)
+        : ClusterYaml.writeWithFormat(config);
+  }
+
+  /** Brings the file's {@code format} in line with the nodes' folders, after an upgrade. */
+  public void recordFormat() throws IOException, InterruptedException {
+    update(Overrides.none(), Optional::orElseThrow);
   }
 
   /** What {@link #prepare} would return for an empty directory. Writes nothing. */
@@ -164,7 +198,7 @@ public final class DataDirectory {
             "Another command has been changing " + path + " for too long.",
             "Look for a flotilla command that hangs.");
       }
-      String text = ClusterYaml.write(change.apply(stored()));
+      String text = text(change.apply(stored()));
       ClusterConfig effective = ClusterYaml.parse(CONFIG_NAME, text, path, overrides);
       replace(configFile(), text);
       try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {

@@ -206,11 +206,18 @@ public interface KeyCommands {
     options.print(
         terminal(),
         Json.object(
-            "key", key,
-            "value", Long.parseLong(sum),
-            "created", added.status() == 201,
-            "revision", added.revision(),
-            "group", added.group()),
+            "key",
+            key,
+            "value",
+            Long.parseLong(sum),
+            "created",
+            added.status() == 201,
+            "revision",
+            added.revision(),
+            "tries",
+            1, // for programs written when the sum was a loop of reads and writes
+            "group",
+            added.group()),
         sum);
     return ExitCode.DONE;
   }

@@ -99,6 +99,10 @@ public final class NodeCommand implements Callable<Integer> {
       description = "Allows partitioning this node through its HTTP port. For demonstrations.")
   private boolean chaos;
 
+  /** The earlier spelling of {@code --set bootstrap=true}. */
+  @Option(names = "--bootstrap", hidden = true)
+  private boolean bootstrap;
+
   @Option(names = "--supervised", hidden = true)
   private boolean supervised;
 
@@ -110,7 +114,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Overrides overrides = set.overrides();
+    Overrides overrides = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
     String self = name();
     ClusterConfig cluster = cluster(self, overrides);
     return run(cluster, self(cluster, self), overrides);

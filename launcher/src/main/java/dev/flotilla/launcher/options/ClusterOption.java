@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.options;
 
+import java.util.Map;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.server.config.ClusterConfig;
@@ -20,19 +21,59 @@ public final class ClusterOption {
   private static final String VARIABLE = "FLOTILLA_CLUSTER";
 
   @Option(
-      names = {"-c", "--cluster", "--config", "--data-dir"},
+      names = {"-c", "--cluster", "--data-dir"},
       paramLabel = "CLUSTER",
-      defaultValue = "${env:" + VARIABLE + "}",
       description =
           "Which cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
   private @Nullable String given;
 
+  // Earlier spellings. They may stand beside --data-dir, and then win.
+  @Option(
+      names = {"-b", "--balancer"},
+      hidden = true)
+  private @Nullable String balancer;
+
+  @Option(names = "--config", hidden = true)
+  private @Nullable String config;
+
+  private final Map<String, String> environment;
+
+  public ClusterOption() {
+    this(System.getenv());
+  }
+
+  ClusterOption(Map<String, String> environment) {
+    this.environment = environment;
+  }
+
+  /** What a flag or {@value #VARIABLE} names. */
+  private Optional<String> named() {
+    return firstOf(
+        balancer == null || balancer.isEmpty() ? null : parse(balancer).toString(),
+        config,
+        given,
+        environment.get(VARIABLE));
+  }
+
+  private Optional<String> chosen() {
+    return named().or(() -> firstOf(environment.get("FLOTILLA_DATA_DIR")));
+  }
+
+  private static Optional<String> firstOf(@Nullable String... texts) {
+    for (String text : texts) {
+      if (text != null && !text.isEmpty()) {
+        return Optional.of(text);
+      }
+    }
+    return Optional.empty();
+  }
+
   private String text() {
-    return isDefault() ? DEFAULT : String.valueOf(given);
+    return chosen().orElse(DEFAULT);
   }
 
   private boolean isDefault() {
-    return given == null || given.isEmpty();
+    return chosen().isEmpty();
   }
 
   private boolean isUrl() {
@@ -46,6 +87,11 @@ public final class ClusterOption {
   public Optional<URI> balancer() {
     if (isUrl()) {
       return Optional.of(parse(text()));
+    }
+    // It counts only where a balancer will do, so it may be set beside FLOTILLA_DATA_DIR.
+    Optional<String> variable = firstOf(environment.get("FLOTILLA_BALANCER"));
+    if (named().isEmpty() && variable.isPresent()) {
+      return variable.map(ClusterOption::parse);
     }
     return isDefault() && !Files.exists(Path.of(DEFAULT, DataDirectory.CONFIG_NAME))
         ? Optional.of(URI.create("http://127.0.0.1:" + LocalLayout.BALANCER_PORT))
@@ -109,7 +155,9 @@ public final class ClusterOption {
 
   /** The option to append to suggested commands, with a leading space; empty if not needed. */
   public String argument() {
-    return isDefault() || text().equals(System.getenv(VARIABLE)) ? "" : " --cluster " + text();
+    return named().isEmpty() || text().equals(environment.get(VARIABLE))
+        ? ""
+        : " --cluster " + text();
   }
 
   /**

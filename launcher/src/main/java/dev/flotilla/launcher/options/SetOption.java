@@ -21,7 +21,14 @@ public final class SetOption {
   private boolean insecure;
 
   public Overrides overrides() {
-    return Overrides.of(all(), System.getenv());
+    return overrides(List.of());
+  }
+
+  /**
+   * @param more of the form {@code path=value}, for flags that stand for a key
+   */
+  public Overrides overrides(List<String> more) {
+    return Overrides.of(Stream.concat(all().stream(), more.stream()).toList(), System.getenv());
   }
 
   private List<String> all() {

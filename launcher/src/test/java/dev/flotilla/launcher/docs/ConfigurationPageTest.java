@@ -31,8 +31,14 @@ final class ConfigurationPageTest {
     for (RecordComponent section : Tuning.class.getRecordComponents()) {
       Object values = section.getAccessor().invoke(Tuning.DEFAULT);
       for (RecordComponent key : section.getType().getRecordComponents()) {
-        expected.put(
-            section.getName() + "." + kebab(key.getName()), text(key.getAccessor().invoke(values)));
+        String name = section.getName() + "." + kebab(key.getName());
+        Object value = key.getAccessor().invoke(values);
+        if (value == null) {
+          assertThat(Files.readString(PAGE))
+              .contains("| `" + name + "` |"); // with a default in words
+        } else {
+          expected.put(name, text(value));
+        }
       }
     }
     assertThat(listed).isEqualTo(expected);

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.compat;
 
+import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.balancer.api.KvCalls;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -41,6 +42,9 @@ public final class RecordApi {
 
   /** Limits retries when a record's key already exists. */
   private static final int MAX_ATTEMPTS = 64;
+
+  /** Keeps the search for the last record far from overflow. */
+  private static final long MAX_STEP = 1L << 48;
 
   private static final long MAX_WAIT_SECONDS = 5;
 
@@ -84,12 +88,37 @@ public final class RecordApi {
           json.put("leader", calls.leaderOf(written.group()));
           return WebResponse.json(200, json).meta(calls.meta(written));
         }
+        skipRecordsAfter(permit, id);
       }
     } finally {
       lock.unlock();
     }
     throw HttpProblem.overloaded(
         429, "the next " + MAX_ATTEMPTS + " records were written by others; try again");
+  }
+
+  /**
+   * Moves the counter to the end of the records that follow a taken number without a gap. Data of
+   * format 1 has records and no counter.
+   */
+  private void skipRecordsAfter(Permit permit, long taken) {
+    long last = taken;
+    long step = 1;
+    for (; step < MAX_STEP && exists(permit, last + step); step *= 2) {
+      last += step;
+    }
+    for (step /= 2; step > 0; step /= 2) {
+      last += exists(permit, last + step) ? step : 0;
+    }
+    if (last > taken) {
+      // Refused if another balancer has moved the counter; the next attempt then looks again.
+      add(permit, last - taken, last, last);
+    }
+  }
+
+  private boolean exists(Permit permit, long id) {
+    KvRequest read = new KvRequest.Get(key(id), 0, Consistency.LINEARIZABLE);
+    return calls.execute(permit, read, CallOptions.DEFAULT) instanceof KvAnswer.Found;
   }
 
   private boolean acquireLock() {

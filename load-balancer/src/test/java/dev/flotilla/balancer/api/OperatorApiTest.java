@@ -123,6 +123,17 @@ final class OperatorApiTest {
   }
 
   @Test
+  void recordsOfFormat1HaveNoCounterAndAreContinued() {
+    try (TestApi api = new TestApi(new FakeKv(3), TestApi.LIMITS)) {
+      for (int id = 1; id <= 100; id++) {
+        api.call("PUT", record(id), "old");
+      }
+      assertThat(append(api, "a").body()).contains("\"entryId\":101,");
+      assertThat(append(api, "b").body()).contains("\"entryId\":102,");
+    }
+  }
+
+  @Test
   void aRefusedRecordLeavesNoGap() {
     FakeKv kv = new FakeKv(3);
     try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {

@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.proto.level.Levels;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.server.config.external.PeersDocument;
@@ -75,11 +76,23 @@ public final class ClusterYaml {
    */
   public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
     YamlTree file = new YamlTree(name, text);
+    checkFormat(file);
     expandTlsSection(file.root());
     ConfigBinder binder = new ConfigBinder(file, base, overrides);
     return file.root().has("peers")
         ? binder.bind(PeersDocument.class, peers -> peers.toCluster().toConfig(base))
         : binder.bind(ClusterDocument.class, cluster -> cluster.toConfig(base));
+  }
+
+  /** The key {@code format} sets nothing. It keeps earlier releases from using the file. */
+  private static void checkFormat(YamlTree file) {
+    JsonNode format = file.root().remove("format");
+    if (format != null && !format.asString("").equals(Integer.toString(Levels.NEWEST))) {
+      throw new ConfigException(
+          file.originOf(format, file.name()),
+          "format: this version has format %d; start the version that wrote this file"
+              .formatted(Levels.NEWEST));
+    }
   }
 
   /**
@@ -106,6 +119,14 @@ public final class ClusterYaml {
         .bind(type, Function.identity());
   }
 
+  /** The text for a cluster whose data earlier releases must not touch. */
+  public static String writeWithFormat(ClusterConfig config) {
+    return write(config)
+        + "# Keep this line: the data beside this file needs Flotilla 0.2 or newer.\nformat: "
+        + Levels.NEWEST
+        + "\n";
+  }
+
   /** The file's text. Parsing it returns the same configuration. */
   public static String write(ClusterConfig config) {
     return HEADER
@@ -127,6 +148,7 @@ public final class ClusterYaml {
         (text, _) -> Units.parseDuration(text).filter(Duration::isPositive),
         (duration, _) -> Units.formatDuration(duration));
     add(module, long.class, (text, _) -> Units.parseBytes(text), (n, _) -> Units.formatBytes(n));
+    add(module, Long.class, (text, _) -> Units.parseBytes(text), (n, _) -> Units.formatBytes(n));
     add(module, HostPort.class, (text, _) -> HostPort.parse(text), (at, _) -> at.toString());
     add(
         module,

@@ -34,6 +34,7 @@ final class ConfigBinder {
       Map.ofEntries(
           Map.entry(Duration.class, Units.DURATION_FORM),
           Map.entry(long.class, Units.BYTES_FORM),
+          Map.entry(Long.class, Units.BYTES_FORM),
           Map.entry(int.class, "a whole number"),
           Map.entry(Integer.class, "a whole number"),
           Map.entry(boolean.class, "true or false"),
@@ -195,7 +196,7 @@ final class ConfigBinder {
     if (setting == null || setting.max().isEmpty()) {
       return;
     }
-    boolean isSize = component.getType() == long.class;
+    boolean isSize = component.getType() == long.class || component.getType() == Long.class;
     if (found < bound(setting.min()) || found > bound(setting.max())) {
       throw error(
           path,

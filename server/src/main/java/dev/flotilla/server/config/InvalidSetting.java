@@ -4,7 +4,7 @@ package dev.flotilla.server.config;
  * An invalid value of a key, thrown by the record that contains it. {@link ConfigBinder} adds where
  * the value came from.
  */
-final class InvalidSetting extends IllegalArgumentException {
+public final class InvalidSetting extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 
   /** The key's path, starting at the record that throws. */
@@ -18,7 +18,7 @@ final class InvalidSetting extends IllegalArgumentException {
     this.problem = problem;
   }
 
-  static void unless(boolean valid, String key, String problem) {
+  public static void unless(boolean valid, String key, String problem) {
     if (!valid) {
       throw new InvalidSetting(key, problem);
     }

@@ -111,6 +111,24 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         stored.tuning());
   }
 
+  /** A cluster of format 1 with the group {@value #ETCD}, on the nodes of its first group. */
+  public static ClusterConfig withEtcdGroup(ClusterConfig stored) {
+    if (stored.etcdGroup().isPresent()) {
+      return stored;
+    }
+    List<Group> all = new ArrayList<>(stored.groups());
+    all.add(new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, all.getFirst().nodes()));
+    return new ClusterConfig(
+        stored.clusterId(),
+        stored.directory(),
+        stored.bootstrap(),
+        all,
+        stored.nodes(),
+        stored.balancer(),
+        stored.security(),
+        stored.tuning());
+  }
+
   /** Shifts a joined node's ports along with the base port, if both are on 127.0.0.1. */
   private static Node moved(Node node, int by) {
     if (by == 0 || !isLocal(node.grpc()) || !isLocal(node.http())) {

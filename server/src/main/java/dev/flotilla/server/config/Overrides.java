@@ -25,6 +25,7 @@ public final class Overrides {
           "FLOTILLA_REHEARSAL",
           "FLOTILLA_START_CACHE",
           "FLOTILLA_SUPERVISED",
+          "FLOTILLA_BALANCER",
           "FLOTILLA_CA",
           "FLOTILLA_CERT",
           "FLOTILLA_CLUSTER",

@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.raft.NodeOptions;
@@ -23,7 +24,10 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
       @Setting("500ms") Duration electionTimeoutMin,
       @Setting("1s") Duration electionTimeoutMax,
       @Setting("100ms") Duration leaseMargin,
-      @Setting("5s") Duration requestTimeout) {
+      @Setting("5s") Duration requestTimeout,
+      @Nullable Duration leaderLostElection,
+      @Nullable Duration leadershipTransfer,
+      @Nullable Duration snapshotStall) {
 
     public Timings {
       InvalidSetting.unless(
@@ -58,7 +62,8 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
       @Setting(value = "4MiB", min = "0", max = "1024GiB") long keepBytes,
       @Setting(value = "256MiB", min = "1MiB", max = "1024GiB") long walBytes,
       @Setting(value = "64MiB", min = "0", max = "1024GiB") long diskReserveBytes,
-      @Setting(value = "64MiB", min = "0", max = "1024GiB") long snapshotBytesPerSecond) {
+      @Setting(value = "64MiB", min = "0", max = "1024GiB") long snapshotBytesPerSecond,
+      @Setting(min = "1MiB", max = "4GiB") @Nullable Long peerBytes) {
 
     public Limits {
       InvalidSetting.unless(
@@ -81,13 +86,14 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
         timings.electionTimeoutMin.toNanos(),
         timings.electionTimeoutMax.toNanos(),
         // Shorter timeout after the connection to the leader breaks: it has probably failed.
-        timings.electionTimeoutMin.toNanos() * 3 / 10,
+        nanos(timings.leaderLostElection, timings.electionTimeoutMin.toNanos() * 3 / 10),
         base.maxAppendBytes(),
         base.maxInflightBytes(),
         base.maxInflightAppends(),
         limits.uncommittedBytes,
         limits.logCacheBytes,
-        timings.electionTimeoutMax.toNanos(), // the group serves nothing during a transfer
+        // The group serves nothing during a transfer.
+        nanos(timings.leadershipTransfer, timings.electionTimeoutMax.toNanos()),
         reads.lease,
         timings.leaseMargin.toNanos(),
         base.quiesce());
@@ -100,7 +106,14 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
   public SnapshotExchange.Options snapshots() {
     SnapshotExchange.Options base = SnapshotExchange.Options.DEFAULT;
     return new SnapshotExchange.Options(
-        base.chunkBytes(), base.windowChunks(), limits.snapshotBytesPerSecond, base.stallNanos());
+        base.chunkBytes(),
+        base.windowChunks(),
+        limits.snapshotBytesPerSecond,
+        nanos(timings.snapshotStall, base.stallNanos()));
+  }
+
+  private static long nanos(@Nullable Duration given, long otherwise) {
+    return given == null ? otherwise : given.toNanos();
   }
 
   /** The largest command or query of a group; the state machine's own limits are a bit smaller. */
@@ -118,7 +131,7 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
     return new NodeOptions.Limits(
         limits.mailboxBytes,
         limits.mailboxRequests,
-        base.maxPeerBytes(),
+        limits.peerBytes == null ? base.maxPeerBytes() : limits.peerBytes,
         base.maxEntryBytes(),
         limits.compactBytes,
         limits.compactEntries,

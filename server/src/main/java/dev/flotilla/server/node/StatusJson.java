@@ -39,6 +39,8 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             "group", replica.getGroupName(),
             "state", name(replica.getRole(), "ROLE_"),
             "membership", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
+            "standing",
+                name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"), // its earlier name
             "term", replica.getTerm(),
             "leader", nodeName(replica.getLeader()),
             "timeSinceLastHeartbeat",

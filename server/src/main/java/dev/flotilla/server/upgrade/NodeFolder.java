@@ -1,5 +1,8 @@
 package dev.flotilla.server.upgrade;
 
+import java.nio.file.Files;
+import dev.flotilla.server.upgrade.format1.Format1Migration;
+import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.DiskFullException;
@@ -28,7 +31,7 @@ public record NodeFolder(long incarnation, NodeLevel level) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFolder.class);
 
   /**
-   * Opens or creates the folder, whose lock the caller holds.
+   * Opens, migrates or creates the folder, whose lock the caller holds.
    *
    * <p>The folder of a new cluster has the newest format. Any other new folder may belong to a
    * cluster that is being upgraded, so it keeps the way back open until it learns the level.
@@ -42,6 +45,13 @@ public record NodeFolder(long incarnation, NodeLevel level) {
       RandomStreams random,
       RocksDbResources engines) {
     try {
+      new Format1Migration(
+              config,
+              self,
+              disk,
+              directory -> new RocksDbEngine(disk.root(), directory, engines),
+              random.stream("migration"))
+          .run();
       NodeIdentityFile identity =
           NodeIdentityFile.openOrCreate(
               disk,
@@ -53,6 +63,19 @@ public record NodeFolder(long incarnation, NodeLevel level) {
       return new NodeFolder(identity.identity().incarnation(), NodeLevel.of(disk, identity));
     } catch (IOException e) {
       throw refused(self, e);
+    }
+  }
+
+  /** The format of a node's folder; 0 = it has none, or one that the node's start will refuse. */
+  public static int formatOf(ClusterConfig config, ClusterConfig.Node node) {
+    try {
+      return Files.isDirectory(node.directory())
+          ? NodeIdentityFile.find(new NioDisk(node.directory()), config.clusterId(), node.id())
+              .map(NodeIdentityFile::format)
+              .orElse(0)
+          : 0;
+    } catch (IOException e) {
+      return 0;
     }
   }
 

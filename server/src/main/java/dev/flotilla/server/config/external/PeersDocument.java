@@ -1,5 +1,6 @@
 package dev.flotilla.server.config.external;
 
+import dev.flotilla.server.config.InvalidSetting;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.ClusterDocument;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The format {@code {"peers":[{"id":0,"address":"127.0.0.1:8080"}, …]}}: one group, with ids from 0
- * or 1. Each address is a node's HTTP port, which also serves the line protocol.
+ * or 1. Each address is a node's HTTP port, which also serves the line protocol. In a file in which
+ * a peer has {@code http}, each address is a node's gRPC port instead.
  */
 public record PeersDocument(
     List<Peer> peers,
@@ -30,8 +32,31 @@ public record PeersDocument(
     Limits limits,
     Reads reads) {
 
+  public PeersDocument {
+    if (peers.stream().anyMatch(peer -> peer.http != null)) {
+      peers = peers.stream().map(Peer::addressedByHttp).toList();
+    }
+  }
+
   public record Peer(
-      @Setting(min = "0", max = "65534") int id, HostPort address, @Nullable HostPort grpc) {
+      @Setting(min = "0", max = "65534") int id,
+      HostPort address,
+      @Nullable HostPort grpc,
+      @Nullable HostPort http) {
+
+    /** This peer of a file with {@code http}, with its HTTP port as its address. */
+    Peer addressedByHttp() {
+      InvalidSetting.unless(
+          grpc == null,
+          "peers." + id + ".grpc",
+          "in a file with http, address is the gRPC address; remove grpc or http");
+      int port = address.port() + LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
+      InvalidSetting.unless(
+          http != null || port <= 65_535,
+          "peers." + id + ".address",
+          "port " + address.port() + " leaves no room for the HTTP port; name http as well");
+      return new Peer(id, http == null ? new HostPort(address.host(), port) : http, address, null);
+    }
 
     /**
      * Defaults to the HTTP port minus the offset that {@code flotilla up} uses. Adds the offset

@@ -1,0 +1,195 @@
+package dev.flotilla.server.upgrade.format1;
+
+import dev.flotilla.raft.core.Entry;
+import dev.flotilla.raft.core.EntryKind;
+import dev.flotilla.raft.core.HardState;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.env.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups in a log of format 1, rebuilt from its records. Entries stay on the disk until they
+ * are read.
+ *
+ * <pre>
+ * record   0 crc32c u32 | 4 length u32 | 8 type u8 | 9 kind u8 | 12 group u32 | 16 term u64
+ *          24 index u64 | 32 stamp u64 | 40 payload
+ * </pre>
+ */
+final class Format1Log {
+  private static final int HEADER_BYTES = 40;
+
+  private static final int ENTRY = 1;
+  private static final int HARD_STATE = 2;
+  private static final int CREATE = 3;
+  private static final int COMPACT = 4;
+  private static final int RESET = 5;
+  private static final int REMOVE = 6;
+  private static final int CHECKPOINT = 7;
+  private static final int CHECKPOINT_GROUP = 8;
+
+  /**
+   * @param file null for an entry whose segment was deleted
+   */
+  record StoredEntry(
+      long index,
+      long term,
+      int kind,
+      long stampMillis,
+      @Nullable DiskFile file,
+      long position,
+      int length) {
+
+    /** The entry in today's encoding. */
+    Entry read() throws IOException {
+      if (file == null) {
+        throw new IOException("the log lacks entry " + index + ": a segment is missing");
+      }
+      ByteBuffer payload = ByteBuffer.allocate(length);
+      file.read(position, payload);
+      EntryKind known =
+          switch (kind) {
+            case 1 -> EntryKind.COMMAND;
+            case 2 -> EntryKind.NOOP;
+            case 3 -> EntryKind.MEMBERSHIP;
+            default -> throw new IOException("entry " + index + " has the unknown kind " + kind);
+          };
+      return new Entry(
+          index, term, known, stampMillis, Format1Payloads.convert(known, payload.array()));
+    }
+  }
+
+  /** One group's log. */
+  static final class Group {
+    /** Those after the base, without a gap. */
+    final Deque<StoredEntry> entries = new ArrayDeque<>();
+
+    SnapshotMeta base;
+    HardState hardState = HardState.INITIAL;
+
+    private Group(SnapshotMeta base) {
+      this.base = base;
+    }
+
+    long lastIndex() {
+      return base.index() + entries.size();
+    }
+
+    /** Whether the log continues from this position. */
+    boolean holds(long index, long term) {
+      return (index == base.index() && term == base.term())
+          || entries.stream().anyMatch(entry -> entry.index() == index && entry.term() == term);
+    }
+
+    private void append(StoredEntry entry) throws IOException {
+      if (entry.index() <= base.index() || entry.index() > lastIndex() + 1) {
+        throw new IOException("entry " + entry.index() + " does not fit the log");
+      }
+      while (lastIndex() >= entry.index()) {
+        entries.removeLast();
+      }
+      entries.addLast(entry);
+    }
+
+    private void compactTo(SnapshotMeta newBase) throws IOException {
+      if (newBase.index() < base.index() || newBase.index() > lastIndex()) {
+        throw new IOException("the base " + newBase.index() + " lies outside the log");
+      }
+      for (long index = base.index(); index < newBase.index(); index++) {
+        entries.removeFirst();
+      }
+      base = newBase;
+    }
+  }
+
+  private final SortedMap<Integer, Group> groups = new TreeMap<>();
+  private int checkpoints;
+
+  SortedMap<Integer, Group> groups() {
+    return groups;
+  }
+
+  /**
+   * Takes the records of a batch whose checksum is right.
+   *
+   * @param position of the first record in the file
+   */
+  void add(ByteBuffer records, DiskFile file, long position) throws IOException {
+    int at = 0;
+    while (at < records.limit()) {
+      int length = records.getInt(at + 4);
+      ByteBuffer record = records.slice(at, HEADER_BYTES + length).order(records.order());
+      apply(record.position(HEADER_BYTES), file, position + at + HEADER_BYTES);
+      at += HEADER_BYTES + length;
+    }
+  }
+
+  /**
+   * @param record positioned at its payload
+   */
+  private void apply(ByteBuffer record, DiskFile file, long payloadPosition) throws IOException {
+    int id = record.getInt(12);
+    long term = record.getLong(16);
+    long index = record.getLong(24);
+    switch (record.get(8)) {
+      case ENTRY ->
+          group(id)
+              .append(
+                  new StoredEntry(
+                      index,
+                      term,
+                      record.get(9),
+                      record.getLong(32),
+                      file,
+                      payloadPosition,
+                      record.remaining()));
+      case HARD_STATE -> group(id).hardState = new HardState(term, Math.toIntExact(index));
+      case CREATE -> groups.put(id, new Group(base(record)));
+      case COMPACT -> group(id).compactTo(base(record));
+      case RESET -> {
+        group(id).entries.clear();
+        group(id).base = base(record);
+      }
+      case REMOVE -> groups.remove(id);
+      case CHECKPOINT -> checkpoints++;
+      case CHECKPOINT_GROUP -> checkpoint(id, record);
+      default -> throw new IOException("the log holds a record of the type " + record.get(8));
+    }
+  }
+
+  /** The first checkpoint is where the log begins. Each later one must agree with the records. */
+  private void checkpoint(int id, ByteBuffer record) throws IOException {
+    long lastIndex = record.getLong();
+    HardState hardState = new HardState(record.getLong(), record.getInt());
+    if (checkpoints == 1) {
+      Group group = new Group(base(record));
+      group.hardState = hardState;
+      while (group.lastIndex() < lastIndex) {
+        group.append(new StoredEntry(group.lastIndex() + 1, 0, 0, 0, null, 0, 0));
+      }
+      groups.put(id, group);
+    } else if (group(id).lastIndex() != lastIndex || !group(id).hardState.equals(hardState)) {
+      throw new IOException("a checkpoint of group " + id + " differs from the records before it");
+    }
+  }
+
+  private static SnapshotMeta base(ByteBuffer record) {
+    Membership membership = Format1Payloads.membershipOfBase(record);
+    return new SnapshotMeta(record.getLong(24), record.getLong(16), membership);
+  }
+
+  private Group group(int id) throws IOException {
+    Group group = groups.get(id);
+    if (group == null) {
+      throw new IOException("the log has a record of group " + id + ", but not the group");
+    }
+    return group;
+  }
+}

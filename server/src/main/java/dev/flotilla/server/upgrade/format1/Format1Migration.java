@@ -1,0 +1,252 @@
+package dev.flotilla.server.upgrade.format1;
+
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.core.HardState;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFiles;
+import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.NodeIdentity;
+import dev.flotilla.raft.env.NodeIdentityFile;
+import dev.flotilla.raft.fsm.NoSpaceException;
+import dev.flotilla.raft.log.GroupLog;
+import dev.flotilla.raft.log.LogIdentity;
+import dev.flotilla.raft.log.ReplicaFile;
+import dev.flotilla.raft.log.ReplicaRecord;
+import dev.flotilla.raft.log.WriteAheadLog;
+import dev.flotilla.server.ServerException;
+import dev.flotilla.server.config.ClusterConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The steps of the migration; see the package's description. */
+public final class Format1Migration {
+  private static final Logger LOG = LoggerFactory.getLogger(Format1Migration.class);
+
+  private static final String STAGING = "migration";
+  private static final String WAL = "wal";
+  private static final String GROUPS = "groups";
+  private static final Pattern SNAPSHOT = Pattern.compile("(\\d{1,18})-(\\d{1,18})");
+  private static final int SYNC_BYTES = 4 << 20;
+
+  private final ClusterConfig config;
+  private final ClusterConfig.Node self;
+  private final Disk disk;
+  private final Function<String, KvEngine> engines;
+  private final RandomGenerator random;
+
+  /**
+   * @param disk the node's folder, whose lock the caller holds
+   * @param engines opens the engine in a folder of the disk
+   * @param random draws the incarnations of new replicas
+   */
+  public Format1Migration(
+      ClusterConfig config,
+      ClusterConfig.Node self,
+      Disk disk,
+      Function<String, KvEngine> engines,
+      RandomGenerator random) {
+    this.config = config;
+    this.self = self;
+    this.disk = disk;
+    this.engines = engines;
+    this.random = random;
+  }
+
+  /**
+   * Migrates the folder if it has format 1, or finishes a migration that was interrupted.
+   *
+   * @throws ServerException when the old data cannot be copied; it is then as it was
+   */
+  public void run() throws IOException {
+    Optional<NodeIdentityFile> identity =
+        NodeIdentityFile.find(disk, config.clusterId(), self.id());
+    if (identity.isEmpty()) {
+      return;
+    }
+    if (identity.get().format() == NodeIdentityFile.FORMAT_1) {
+      LOG.info("event=migration-started node={} from=1", self.name());
+      try {
+        stage(identity.get().identity());
+      } catch (IOException | RuntimeException e) {
+        throw failed(e);
+      }
+      identity.get().raise(Levels.V0_2, Levels.V0_2);
+    }
+    if (disk.exists(STAGING)) {
+      replaceOldFiles();
+      LOG.info("event=migration-done node={}", self.name());
+    }
+  }
+
+  private void stage(NodeIdentity identity) throws IOException {
+    LogIdentity owner = new LogIdentity(identity.node(), identity.incarnation(), Levels.V0_2);
+    try (Format1Segments segments = new Format1Segments()) {
+      Format1Log old = segments.read(disk, WAL, identity);
+      // Of an earlier attempt only the copies of states are kept.
+      disk.deleteRecursively(staged(WAL));
+      for (String name : disk.list(staged(GROUPS))) {
+        if (!disk.exists(GROUPS + "/" + name)) {
+          disk.deleteRecursively(staged(GROUPS + "/" + name));
+        }
+      }
+      disk.createDirectories(staged(GROUPS));
+      disk.syncDirectory(staged(GROUPS));
+      for (String name : disk.list(GROUPS)) {
+        if (name.matches("g\\d{1,5}")) {
+          int id = Integer.parseInt(name.substring(1));
+          copyState(name, Optional.ofNullable(old.groups().get(id)));
+        }
+      }
+      try (WriteAheadLog wal =
+          WriteAheadLog.open(disk, staged(WAL), owner, config.tuning().wal())) {
+        for (Map.Entry<Integer, Format1Log.Group> group : old.groups().entrySet()) {
+          copyLog(group.getKey(), group.getValue(), wal);
+        }
+        for (ClusterConfig.Group group : config.groups(GroupKind.MVCC)) {
+          found(group, wal, owner);
+        }
+        wal.sync();
+        wal.seal();
+      }
+    }
+  }
+
+  private void copyState(String name, Optional<Format1Log.Group> log) throws IOException {
+    String folder = GROUPS + "/" + name;
+    if (disk.exists(folder + "/STATE-DAMAGED")) {
+      throw new IOException("the state in " + folder + " is marked as damaged");
+    }
+    try (KvEngine old = engines.apply(folder + "/state")) {
+      if (log.isPresent() && log.get().base.index() > Format1State.appliedIndex(old)) {
+        snapshotFor(log.get(), folder + "/snapshots").ifPresent(old::install);
+      }
+      // The earlier release may have run again since the last attempt.
+      String source = staged(name + ".source");
+      ByteBuffer header = ByteBuffer.wrap(Format1State.header(old));
+      if (!disk.exists(source) || !DiskFiles.read(disk, source, 256).equals(header)) {
+        disk.deleteRecursively(staged(folder));
+        disk.syncDirectory(staged(GROUPS));
+        DiskFiles.writeAtomically(disk, source, header);
+        disk.syncDirectory(STAGING);
+      }
+      try (KvEngine copy = engines.apply(staged(folder + "/state"))) {
+        new Format1State(old, copy).copy();
+      }
+    }
+    LOG.info("event=state-migrated node={} folder={}", self.name(), folder);
+  }
+
+  /** A snapshot that the log continues from. The node had stopped before installing it. */
+  private Optional<String> snapshotFor(Format1Log.Group log, String snapshots) throws IOException {
+    for (String name : disk.list(snapshots)) {
+      Matcher at = SNAPSHOT.matcher(name);
+      if (at.matches() && log.holds(Long.parseLong(at.group(1)), Long.parseLong(at.group(2)))) {
+        return Optional.of(snapshots + "/" + name);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static void copyLog(int id, Format1Log.Group old, WriteAheadLog wal) throws IOException {
+    GroupLog log = wal.create(id, old.base);
+    log.setHardState(old.hardState);
+    long unsynced = 0;
+    for (Format1Log.StoredEntry entry : old.entries) {
+      log.append(List.of(entry.read()));
+      unsynced += entry.length();
+      if (unsynced >= SYNC_BYTES) {
+        wal.sync();
+        unsynced = 0;
+      }
+    }
+    wal.sync();
+  }
+
+  /** Creates this node's replica of a group that format 1 did not have, if it is a founder. */
+  private void found(ClusterConfig.Group group, WriteAheadLog wal, LogIdentity owner)
+      throws IOException {
+    String folder = GROUPS + "/g" + group.id();
+    if (disk.exists(folder)) {
+      throw new IOException(group.name() + " has the id of a group that holds sharded keys");
+    }
+    Set<Integer> founders = founders(group, wal);
+    if (founders.contains(self.id())) {
+      ReplicaRecord record = new ReplicaRecord(random.nextLong() | 1, false, HardState.INITIAL);
+      ReplicaFile.create(disk, staged(folder), owner, group.id(), record).close();
+      wal.create(group.id(), new SnapshotMeta(0, 0, Membership.ofVoters(founders)));
+    }
+  }
+
+  /**
+   * By default a new group is on the first nodes of the first group. Those may have been replaced
+   * long ago, and a first election needs every voter. So it follows that group's present voters.
+   */
+  private Set<Integer> founders(ClusterConfig.Group group, WriteAheadLog wal) {
+    Set<Integer> named = new TreeSet<>(group.nodes());
+    ClusterConfig.Group first = config.groups(GroupKind.KV).getFirst();
+    return wal.group(first.id())
+        .filter(_ -> named.equals(Set.copyOf(first.nodes())))
+        .map(log -> log.membershipAt(log.lastIndex()).voters())
+        .filter(voters -> !voters.isEmpty())
+        .orElse(named);
+  }
+
+  private void replaceOldFiles() throws IOException {
+    replace(WAL);
+    disk.delete(WAL + ".ballast");
+    for (String name : disk.list(staged(GROUPS))) {
+      String folder = GROUPS + "/" + name;
+      disk.createDirectories(folder);
+      disk.deleteRecursively(folder + "/snapshots");
+      for (String part : disk.list(staged(folder))) {
+        replace(folder + "/" + part);
+      }
+      disk.syncDirectory(folder);
+    }
+    disk.deleteRecursively(STAGING);
+    disk.syncDirectory("");
+  }
+
+  private void replace(String path) throws IOException {
+    if (disk.exists(staged(path))) {
+      disk.deleteRecursively(path);
+      disk.rename(staged(path), path);
+      // The old name first: were it to come back after a crash, the new files would be deleted.
+      disk.syncDirectory(DiskFiles.parent(staged(path)));
+      disk.syncDirectory(DiskFiles.parent(path));
+    }
+  }
+
+  private static String staged(String path) {
+    return STAGING + "/" + path;
+  }
+
+  private ServerException failed(Exception cause) {
+    LOG.error("event=migration-failed node={}", self.name(), cause);
+    String advice =
+        cause instanceof NoSpaceException || DiskFullException.isCauseOf(cause)
+            ? "The migration needs as much free space as the folder takes. Make room, and start again."
+            : "See docs/upgrade.md, \"If a migration fails\".";
+    return new ServerException(
+        ServerException.Reason.STORAGE,
+        "%s cannot migrate %s from format 1: %s"
+            .formatted(self.name(), self.directory(), cause.getMessage()),
+        "Keep the folder: its data is as it was. " + advice,
+        cause);
+  }
+}

@@ -1,0 +1,89 @@
+package dev.flotilla.server.upgrade.format1;
+
+import dev.flotilla.proto.kv.v1.Tick;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Format1Commands;
+import dev.flotilla.raft.core.EntryKind;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.core.MembershipCodec;
+import dev.flotilla.raft.request.CommandFrame;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Converts the payloads of log records. Equal entries stay equal on all replicas. */
+final class Format1Payloads {
+  private static final Parser<Command> COMMANDS = DiscardUnknownFieldsParser.wrap(Command.parser());
+  private static final Command TICK =
+      Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
+
+  /** The first byte of a membership that ends after the lists of nodes. */
+  private static final int WITHOUT_MEMBERS = 1;
+
+  private static final int WITH_MEMBERS = 2;
+
+  /** Today's first byte, which means what {@link #WITH_MEMBERS} did. */
+  private static final byte TODAY = 1;
+
+  private Format1Payloads() {}
+
+  static byte[] convert(EntryKind kind, byte[] payload) {
+    return switch (kind) {
+      case NOOP -> payload;
+      case MEMBERSHIP -> MembershipCodec.encode(membership(payload));
+      case COMMAND -> commands(payload);
+    };
+  }
+
+  private static byte[] commands(byte[] frame) {
+    Format1Commands.Builder commands = Format1Commands.newBuilder();
+    CommandFrame.decode(frame).forEach(command -> commands.addCommands(command(command)));
+    return CommandFrame.encodeOwn(commands.build().toByteArray());
+  }
+
+  /** What format 1 did not know had no effect but that of its entry's stamp, like a tick. */
+  private static Command command(byte[] bytes) {
+    try {
+      Command command = COMMANDS.parseFrom(bytes);
+      return command.hasPut() || command.hasDelete() || command.hasAssignSlots() ? command : TICK;
+    } catch (InvalidProtocolBufferException e) {
+      return TICK;
+    }
+  }
+
+  /**
+   * Decodes the rest of a little-endian buffer: as in an entry, or four lists of 32-bit numbers.
+   * Only in the latter is the second byte 0.
+   */
+  static Membership membershipOfBase(ByteBuffer payload) {
+    if (payload.remaining() > 1 && payload.get(payload.position() + 1) == 0) {
+      return new Membership(nodes(payload), nodes(payload), nodes(payload), nodes(payload));
+    }
+    byte[] bytes = new byte[payload.remaining()];
+    payload.get(bytes);
+    return membership(bytes);
+  }
+
+  private static Set<Integer> nodes(ByteBuffer payload) {
+    Set<Integer> nodes = new TreeSet<>();
+    for (int count = payload.getInt(); count > 0; count--) {
+      nodes.add(payload.getInt());
+    }
+    return nodes;
+  }
+
+  private static Membership membership(byte[] payload) {
+    byte[] today =
+        switch (payload[0]) {
+          case WITHOUT_MEMBERS -> Arrays.copyOf(payload, payload.length + 1); // a count of 0
+          case WITH_MEMBERS -> payload.clone();
+          default -> throw new IllegalArgumentException("membership of an unknown version");
+        };
+    today[0] = TODAY;
+    return MembershipCodec.decode(today);
+  }
+}
