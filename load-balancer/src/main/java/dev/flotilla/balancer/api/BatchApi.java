@@ -48,6 +48,7 @@ final class BatchApi {
     if (type == null || !type.toLowerCase(Locale.ROOT).startsWith(WebResponse.JSON)) {
       throw HttpProblem.refused(415, "UNSUPPORTED_MEDIA_TYPE", "a batch is " + WebResponse.JSON);
     }
+    request.requireUnconditional();
     List<KvRequest> operations = BatchParser.parse(request.body());
     operations.forEach(calls::check);
     CallOptions options = CallHeaders.parse(request);

@@ -80,7 +80,7 @@ final class BatchParser {
       require(parser.nextToken() == null, "something follows the batch");
       return requests;
     } catch (JacksonException e) {
-      throw HttpProblem.badRequest("the batch is not well-formed JSON");
+      throw HttpProblem.badRequest("the batch is not well-formed JSON: " + JsonBody.describe(e));
     }
   }
 

@@ -59,6 +59,9 @@ final class FormApi {
 
   private CompletableFuture<WebResponse> request(WebRequest request) {
     KvRequest operation = parse(request.body());
+    if (operation.command()) {
+      request.requireUnconditional();
+    }
     return (operation instanceof KvRequest.Get get
             ? calls.read(request, get)
             : calls.execute(request, operation))

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import java.util.function.Function;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.PercentCoding;
 import dev.flotilla.balancer.http.QueryString;
@@ -16,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Operations on one key. Values are raw bytes, revisions are ETags. */
 final class KvApi {
@@ -51,9 +51,8 @@ final class KvApi {
       throw HttpProblem.badRequest(
           "a value can only be replaced as a whole, without Content-Range");
     }
-    Precondition precondition = Preconditions.of(request);
     long ttlMillis = ttlMillis(QueryString.parse(request.query(), Set.of("ttl")), "ttl");
-    return write(request, new KvRequest.Put(key, request.body(), precondition, ttlMillis));
+    return writeIf(request, true, when -> new KvRequest.Put(key, request.body(), when, ttlMillis));
   }
 
   /** Handles a POST without a body: add or touch. */
@@ -70,7 +69,7 @@ final class KvApi {
     if (query.text("add").isEmpty()) {
       throw HttpProblem.badRequest("one of the parameters add and touch is required");
     }
-    if (!(Preconditions.of(request) instanceof Precondition.None)) {
+    if (request.isConditional()) {
       throw HttpProblem.badRequest("the conditions of add are min and max, not If-Match");
     }
     long delta = number(query, "add", 0);
@@ -83,14 +82,32 @@ final class KvApi {
   private CompletableFuture<WebResponse> touch(WebRequest request) {
     QueryString query = QueryString.parse(request.query(), Set.of("touch", "include"));
     long ttl = ttlMillis(query, "touch");
-    return write(
-        request, new KvRequest.Touch(key(request), presentIf(request), ttl, returnsValue(query)));
+    byte[] key = key(request);
+    return writeIf(
+        request, false, when -> new KvRequest.Touch(key, when, ttl, returnsValue(query)));
   }
 
   private CompletableFuture<WebResponse> delete(WebRequest request) {
     byte[] key = key(request);
     QueryString query = QueryString.parse(request.query(), Set.of("include"));
-    return write(request, new KvRequest.Delete(key, presentIf(request), returnsValue(query)));
+    return writeIf(request, false, when -> new KvRequest.Delete(key, when, returnsValue(query)));
+  }
+
+  /**
+   * Writes under the request's conditions.
+   *
+   * @param creates whether the command may create its key
+   */
+  private CompletableFuture<WebResponse> writeIf(
+      WebRequest request, boolean creates, Function<Precondition, KvRequest> command) {
+    Preconditions conditions = Preconditions.of(request);
+    Precondition exact = conditions.exact(creates);
+    if (exact != null) {
+      return write(request, command.apply(exact));
+    }
+    return new ConditionalWrite(calls, request, conditions, command, System::nanoTime)
+        .execute()
+        .thenApply(answer -> written(command.apply(Precondition.NONE), answer));
   }
 
   private CompletableFuture<WebResponse> write(WebRequest request, KvRequest operation) {
@@ -122,14 +139,6 @@ final class KvApi {
     return query.text(name).map(Durations::ttlMillis).orElse(0L);
   }
 
-  private static Precondition presentIf(WebRequest request) {
-    Precondition precondition = Preconditions.of(request);
-    if (precondition instanceof Precondition.Absent) {
-      throw HttpProblem.badRequest("the key must be present; If-None-Match is for PUT");
-    }
-    return precondition;
-  }
-
   private static boolean returnsValue(QueryString query) {
     if (!query.text("include").orElse("value").equals("value")) {
       throw HttpProblem.badRequest("include must be value");
@@ -156,20 +165,25 @@ final class KvApi {
             .text("consistency")
             .map(KvApi::consistency)
             .orElse(Consistency.LINEARIZABLE);
+    Preconditions conditions = Preconditions.ofRead(request);
     return (head
             ? calls.execute(request, new KvRequest.Get(key, 0, consistency))
             : calls.read(request, new KvRequest.Get(key, Get.INLINE_BYTES, consistency)))
         .thenApply(answer -> {
           if (answer instanceof KvAnswer.Found found) {
-            return response(found, head, request.header("If-None-Match"));
+            return response(found, head, conditions);
           }
           throw calls.problem(answer);
         });
   }
 
-  private WebResponse response(KvAnswer.Found found, boolean head, @Nullable String known) {
+  private WebResponse response(KvAnswer.Found found, boolean head, Preconditions conditions) {
+    if (conditions.failsIfMatch(found.revision())) {
+      throw calls.problem(
+          new KvAnswer.ConditionFailed(found.group(), found.term(), found.revision()));
+    }
     String etag = Preconditions.etag(found.revision());
-    boolean unchanged = Preconditions.names(known, etag);
+    boolean unchanged = conditions.failsIfNoneMatch(found.revision());
     WebResponse response =
         value(new WebResponse(unchanged ? 304 : 200)).header("ETag", etag).meta(calls.meta(found));
     if (found.expiresAtMillis() > 0) {

@@ -3,59 +3,122 @@ package dev.flotilla.balancer.api;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.KvRequest.Precondition;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps {@code If-Match} and {@code If-None-Match} (RFC 9110, section 13.1) to preconditions. An
- * ETag is a revision in quotes.
+ * A request's {@code If-Match} and {@code If-None-Match} (RFC 9110, section 13.1). An ETag is a
+ * revision in quotes; the revision 0 stands for an absent key.
+ *
+ * @param ifMatch null = the header is absent; the same for the other
  */
-final class Preconditions {
-  private Preconditions() {}
+record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
+  private static final String IF_MATCH = "If-Match";
+  private static final String IF_NONE_MATCH = "If-None-Match";
+  private static final Preconditions NONE = new Preconditions(null, null);
+
+  /** One element of a list. A tag may hold commas, and a list may have empty elements. */
+  private static final Pattern TAG =
+      Pattern.compile("[ \t,]*+(W/)?\"([^\"]*+)\"[ \t]*+(,[ \t,]*+|$)");
 
   /**
-   * @throws HttpProblem 400, or 412 for an ETag that is not a revision
+   * @param any whether the header is {@code *}
+   * @param revisions the tags that are revisions; no other can match
    */
-  static Precondition of(WebRequest request) {
-    String ifMatch = request.header("If-Match");
-    String ifNoneMatch = request.header("If-None-Match");
-    if (ifMatch != null && ifNoneMatch != null) {
-      throw HttpProblem.badRequest("If-Match and If-None-Match do not go together");
+  record Tags(boolean any, Set<Long> revisions) {
+    boolean match(long revision) {
+      return revision != 0 && (any || revisions.contains(revision));
+    }
+  }
+
+  /**
+   * @throws HttpProblem 400
+   */
+  static Preconditions of(WebRequest request) {
+    String ifMatch = request.header(IF_MATCH);
+    String ifNoneMatch = request.header(IF_NONE_MATCH);
+    if (ifMatch == null && ifNoneMatch == null) {
+      return NONE;
+    }
+    return new Preconditions(
+        required(IF_MATCH, ifMatch, false), required(IF_NONE_MATCH, ifNoneMatch, true));
+  }
+
+  /** A read ignores a malformed {@code If-None-Match}: sending the value is always right. */
+  static Preconditions ofRead(WebRequest request) {
+    String ifNoneMatch = request.header(IF_NONE_MATCH);
+    return new Preconditions(
+        required(IF_MATCH, request.header(IF_MATCH), false),
+        ifNoneMatch == null ? null : parse(ifNoneMatch, true));
+  }
+
+  private static @Nullable Tags required(String header, @Nullable String text, boolean weak) {
+    Tags tags = text == null ? null : parse(text, weak);
+    if (text != null && tags == null) {
+      throw HttpProblem.badRequest(header + " takes * or ETags in quotes, as in \"7\"");
+    }
+    return tags;
+  }
+
+  /**
+   * @param weak whether weak tags count
+   * @return null when the text is malformed
+   */
+  private static @Nullable Tags parse(String text, boolean weak) {
+    if (text.equals("*")) {
+      return new Tags(true, Set.of());
+    }
+    Set<Long> revisions = new HashSet<>();
+    Matcher tag = TAG.matcher(text);
+    int at = 0;
+    do {
+      if (!tag.region(at, text.length()).lookingAt()) {
+        return null;
+      }
+      if ((weak || tag.group(1) == null) && tag.group(2).matches("[0-9]{1,18}")) {
+        revisions.add(Long.parseLong(tag.group(2)));
+      }
+      at = tag.end();
+    } while (at < text.length());
+    return new Tags(false, revisions);
+  }
+
+  boolean failsIfMatch(long revision) {
+    return ifMatch != null && !ifMatch.match(revision);
+  }
+
+  boolean failsIfNoneMatch(long revision) {
+    return ifNoneMatch != null && ifNoneMatch.match(revision);
+  }
+
+  boolean holdAt(long revision) {
+    return !failsIfMatch(revision) && !failsIfNoneMatch(revision);
+  }
+
+  /**
+   * The same as one precondition of a command; null when there is none.
+   *
+   * @param creates whether the command may create its key
+   */
+  @Nullable Precondition exact(boolean creates) {
+    if (ifMatch == null) {
+      if (ifNoneMatch == null) {
+        return Precondition.NONE;
+      }
+      return ifNoneMatch.any && creates ? Precondition.ABSENT : null;
     }
     if (ifNoneMatch != null) {
-      if (!ifNoneMatch.trim().equals("*")) {
-        throw HttpProblem.badRequest("If-None-Match takes * only");
-      }
-      return Precondition.ABSENT;
+      return null;
     }
-    return ifMatch == null ? Precondition.NONE : match(ifMatch.trim());
-  }
-
-  private static Precondition match(String tag) {
-    if (tag.equals("*")) {
+    if (ifMatch.any) {
       return Precondition.PRESENT;
     }
-    if (tag.length() < 3 || tag.charAt(0) != '"' || tag.indexOf('"', 1) != tag.length() - 1) {
-      throw HttpProblem.badRequest("If-Match takes * or one ETag in quotes");
-    }
-    try {
-      return new Precondition.RevisionIs(Long.parseUnsignedLong(tag, 1, tag.length() - 1, 10));
-    } catch (NumberFormatException e) {
-      throw HttpProblem.refused(412, "PRECONDITION_FAILED", "the ETag is invalid");
-    }
-  }
-
-  /** Whether {@code If-None-Match} names an ETag; null = the header is absent. */
-  static boolean names(@Nullable String ifNoneMatch, String etag) {
-    if (ifNoneMatch == null) {
-      return false;
-    }
-    for (String tag : ifNoneMatch.split(",")) {
-      String plain = tag.strip();
-      if (plain.equals("*") || plain.equals(etag) || plain.equals("W/" + etag)) {
-        return true;
-      }
-    }
-    return false;
+    return ifMatch.revisions.size() == 1 && !ifMatch.revisions.contains(0L)
+        ? new Precondition.RevisionIs(ifMatch.revisions.iterator().next())
+        : null;
   }
 
   static String etag(long revision) {

@@ -62,6 +62,7 @@ public final class RecordApi {
   }
 
   private WebResponse write(WebRequest request) {
+    request.requireUnconditional();
     Map<String, String> fields = JsonBody.strings(request.body(), Set.of("data"), Set.of("source"));
     byte[] value =
         JsonBody.bytes(

@@ -269,8 +269,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       return "/";
     }
     int authority = uri.startsWith("/") ? -1 : uri.indexOf("://");
-    int path = authority < 0 ? 0 : uri.indexOf('/', authority + 3);
-    return path < 0 ? "/" : uri.substring(path);
+    if (authority < 0) {
+      return uri;
+    }
+    int end = authority + 3;
+    while (end < uri.length() && uri.charAt(end) != '/' && uri.charAt(end) != '?') {
+      end++;
+    }
+    return uri.startsWith("/", end) ? uri.substring(end) : "/" + uri.substring(end);
   }
 
   private static void checkDecoded(DecoderResult result) {

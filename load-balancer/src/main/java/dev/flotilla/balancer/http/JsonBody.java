@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.http;
 
+import tools.jackson.core.TokenStreamLocation;
+import java.nio.charset.CharsetDecoder;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.JsonNode;
 import com.google.protobuf.UnsafeByteOperations;
@@ -21,6 +25,13 @@ import tools.jackson.databind.node.ObjectNode;
 /** Reads and writes JSON documents. Frequent responses use {@link JsonBytes} instead. */
 public final class JsonBody {
   private static final int MAX_NAME_CHARS = 40;
+
+  private static final int MAX_CAUSE_CHARS = 200;
+
+  /** Where Jackson's messages go on to name its settings and classes. */
+  private static final Pattern FOR_PROGRAMMERS =
+      Pattern.compile(
+          " \\((start marker|for \\w+ starting|not recognized|bound as|[^()]*`)|: enable `|\\n");
 
   private static final JsonMapper MAPPER = new JsonMapper();
 
@@ -49,7 +60,7 @@ public final class JsonBody {
     try {
       tree = MAPPER.reader().with(StreamReadFeature.STRICT_DUPLICATE_DETECTION).readTree(body);
     } catch (JacksonException e) {
-      throw HttpProblem.badRequest("the body is not well-formed JSON");
+      throw HttpProblem.badRequest("the body is not well-formed JSON: " + describe(e));
     }
     if (!tree.isObject()) {
       throw HttpProblem.badRequest("the body must be a JSON object");
@@ -91,7 +102,7 @@ public final class JsonBody {
         throw HttpProblem.badRequest("something follows the JSON object");
       }
     } catch (JacksonException e) {
-      throw HttpProblem.badRequest("the body is not well-formed JSON");
+      throw HttpProblem.badRequest("the body is not well-formed JSON: " + describe(e));
     }
     for (String name : required) {
       if (!fields.containsKey(name)) {
@@ -108,8 +119,43 @@ public final class JsonBody {
    */
   public static void requireUtf8(byte[] body) {
     if (!UnsafeByteOperations.unsafeWrap(body).isValidUtf8()) {
-      throw HttpProblem.badRequest("the body is not UTF-8 text");
+      throw HttpProblem.badRequest("the body is not UTF-8 text: " + firstWrongByte(body));
     }
+  }
+
+  private static String firstWrongByte(byte[] body) {
+    ByteBuffer bytes = ByteBuffer.wrap(body);
+    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+    CharBuffer ignored = CharBuffer.allocate(4_096);
+    while (decoder.decode(bytes, ignored, true).isOverflow()) {
+      ignored.clear();
+    }
+    int at = bytes.position();
+    int line = 1;
+    int lineStart = 0;
+    for (int i = 0; i < at; i++) {
+      if (body[i] == '\n') {
+        line++;
+        lineStart = i + 1;
+      }
+    }
+    return "the byte 0x"
+        + HexFormat.of().toHexDigits(body[at])
+        + position(line, at - lineStart + 1);
+  }
+
+  /** The cause and the position of a parser's error. Columns count bytes. */
+  public static String describe(JacksonException error) {
+    String cause = FOR_PROGRAMMERS.split(String.valueOf(error.getOriginalMessage()), 2)[0];
+    cause = cause.substring(0, Math.min(cause.length(), MAX_CAUSE_CHARS));
+    TokenStreamLocation at = error.getLocation();
+    return at == null || at.getLineNr() < 1
+        ? cause
+        : cause + position(at.getLineNr(), at.getColumnNr());
+  }
+
+  private static String position(int line, int column) {
+    return ", at line " + line + ", column " + column;
   }
 
   /**

@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.http;
 
+import io.netty.handler.codec.http.HttpVersion;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.util.Iterator;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -30,6 +34,8 @@ public final class SiteCheck {
   private static final Set<HttpMethod> SAFE =
       Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
 
+  private static final Pattern URL = Pattern.compile("[A-Za-z]+://([^/?]*)");
+
   private final Set<String> hostNames;
 
   /**
@@ -44,13 +50,45 @@ public final class SiteCheck {
    */
   public void check(HttpRequest request) {
     HttpHeaders headers = request.headers();
-    String host = headers.get(HttpHeaderNames.HOST);
+    String host = host(request);
     if (host != null) {
       checkHost(host);
     }
     if (!SAFE.contains(request.method()) && isCrossSite(headers, host)) {
       throw HttpProblem.refused(403, "FORBIDDEN", "pages of other sites may not change anything");
     }
+  }
+
+  /** The host that a request addresses (RFC 9112, section 3.2); null = HTTP/1.0 names none. */
+  private static @Nullable String host(HttpRequest request) {
+    Iterator<String> hosts = request.headers().valueStringIterator(HttpHeaderNames.HOST);
+    String host = hosts.hasNext() ? hosts.next() : null;
+    if (hosts.hasNext()
+        || (host == null && !request.protocolVersion().equals(HttpVersion.HTTP_1_0))) {
+      throw HttpProblem.badRequest("a request needs exactly one Host header");
+    }
+    if (host != null) {
+      requireValid(host);
+    }
+    Matcher url = request.uri().startsWith("/") ? null : URL.matcher(request.uri());
+    return url != null && url.lookingAt() ? requireValid(url.group(1)) : host;
+  }
+
+  private static String requireValid(String host) {
+    String name = withoutPort(host);
+    boolean valid =
+        !name.startsWith("[") || (name.endsWith("]") && NetUtil.isValidIpV6Address(name));
+    for (int i = 0; i < name.length() && name.charAt(0) != '['; i++) {
+      char c = name.charAt(i);
+      valid &= (c < 0x80 && Character.isLetterOrDigit(c)) || "-._~%!$&'()*+,;=".indexOf(c) >= 0;
+    }
+    for (int i = name.length() + 1; i < host.length(); i++) {
+      valid &= host.charAt(i) >= '0' && host.charAt(i) <= '9';
+    }
+    if (!valid) {
+      throw HttpProblem.badRequest("the Host must be a name or an address, with or without a port");
+    }
+    return host;
   }
 
   private void checkHost(String host) {

@@ -60,6 +60,23 @@ public final class WebRequest {
     return headers.contains(name) ? String.join(", ", headers.getAll(name)) : null;
   }
 
+  /** Whether the request has {@code If-Match} or {@code If-None-Match}. */
+  public boolean isConditional() {
+    return head.headers().contains(HttpHeaderNames.IF_MATCH)
+        || head.headers().contains(HttpHeaderNames.IF_NONE_MATCH);
+  }
+
+  /**
+   * For writes that have no ETag to compare. They must not happen in spite of a condition.
+   *
+   * @throws HttpProblem 400
+   */
+  public void requireUnconditional() {
+    if (isConditional()) {
+      throw HttpProblem.badRequest("If-Match and If-None-Match work only with /v1/kv/KEY");
+    }
+  }
+
   public byte[] body() {
     return body;
   }

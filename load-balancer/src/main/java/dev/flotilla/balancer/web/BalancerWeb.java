@@ -29,7 +29,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerWeb.class);
 
   /** The paths that bypass Spring. The package's text has the measurement behind each. */
-  private static final Set<String> DIRECT_PATHS = Set.of("/request", "/v1/kv/{key}");
+  private static final Set<String> DIRECT_PATHS = Set.of("/request", "/v1/kv/{key}", "/api/write");
 
   private final WebServices services;
   private final Executor threads;

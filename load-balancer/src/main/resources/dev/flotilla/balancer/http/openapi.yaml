@@ -81,10 +81,7 @@ paths:
         - {$ref: "#/components/parameters/AckedBelow"}
         - {$ref: "#/components/parameters/Timeout"}
         - {$ref: "#/components/parameters/IfMatch"}
-        - name: If-None-Match
-          in: header
-          description: "`*`: only if the key is absent."
-          schema: {type: string, example: "*"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
         - name: ttl
           in: query
           description: "Time to live: a whole number and ms, s, m, h or d. Default: until deleted."
@@ -140,6 +137,7 @@ paths:
           description: "`value`: the response has the value. Only for `touch` and DELETE."
           schema: {$ref: "#/components/schemas/Included"}
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The key existed; the body is the sum, or the value.
@@ -170,9 +168,10 @@ paths:
             `linearizable`: sees every write answered before. `lease`: the same by the leader's lease, if leases are
             switched on. `stale`: the state of any replica.
           schema: {$ref: "#/components/schemas/Consistency"}
+        - {$ref: "#/components/parameters/IfMatch"}
         - name: If-None-Match
           in: header
-          description: "An ETag. The value is sent only if the key has another revision."
+          description: "ETags, or `*`. The value is sent only if the key's revision is not among them."
           schema: {type: string}
       responses:
         "200":
@@ -187,6 +186,7 @@ paths:
         "304": {description: "`If-None-Match` names the key's revision.", headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/NoLeader"}
@@ -202,6 +202,7 @@ paths:
         "304": {description: As for GET.}
         "400": {description: As for GET.}
         "404": {description: The key is absent.}
+        "412": {description: As for GET.}
         "413": {description: As for GET.}
         "429": {description: As for GET.}
         "503": {description: As for GET.}
@@ -217,6 +218,7 @@ paths:
         - {$ref: "#/components/parameters/AckedBelow"}
         - {$ref: "#/components/parameters/Timeout"}
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
         - *returnValue
       responses:
         "200":
@@ -931,8 +933,13 @@ components:
     IfMatch:
       name: If-Match
       in: header
-      description: "One ETag, or `*`: any revision of an existing key."
+      description: "Only if the key has one of these ETags; `*` is any revision of an existing key. A weak ETag never matches."
       schema: {type: string}
+    IfNoneMatch:
+      name: If-None-Match
+      in: header
+      description: "Only if the key has none of these ETags; with `*`, only if it is absent."
+      schema: {type: string, example: "*"}
   responses:
     BadRequest:
       description: The request is invalid; `detail` says why.

@@ -44,6 +44,7 @@ final class FakeKv implements KvService {
   private @Nullable CompletableFuture<KvAnswer> held;
   CallOptions lastOptions = CallOptions.DEFAULT;
 
+  final List<CallOptions.CallerIdentity> identities = new ArrayList<>();
   List<KvRequest> seen = new ArrayList<>();
 
   FakeKv(int groupCount) {
@@ -94,12 +95,14 @@ final class FakeKv implements KvService {
     failure = null;
     held = null;
     seen.clear();
+    identities.clear();
     lastOptions = CallOptions.DEFAULT;
   }
 
   @Override
   public synchronized CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     lastOptions = options;
+    identities.add(options.identity());
     seen.add(request);
     if (held != null) {
       return held;

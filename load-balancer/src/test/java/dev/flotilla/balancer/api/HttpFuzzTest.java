@@ -102,15 +102,15 @@ final class HttpFuzzTest {
         .examples(
             "POST /request HTTP/1.1\r\nHost: x\r\nContent-Length: 21\r\n\r\nkey=a&request=SET|a|1",
             "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nok"
-                + "GET /v1/kv/a HTTP/1.1\r\n\r\n",
+                + "GET /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\n",
             "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
-                + "3\r\nabc\r\n0\r\n\r\nDELETE /v1/kv/a HTTP/1.1\r\n\r\n",
-            "PUT /v1/kv/a HTTP/1.1\r\nTransfer-Encoding: chunked\r\nTrailer: a\r\n\r\n"
+                + "3\r\nabc\r\n0\r\n\r\nDELETE /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\n",
+            "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nTrailer: a\r\n\r\n"
                 + "2;x=1\r\nab\r\n0\r\na: b\r\n\r\n",
-            "PUT /v1/kv/a HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\nx",
+            "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\nx",
             "GET /v1/kv/a HTTP/1.0\r\nConnection: keep-alive\r\nHost: [::1]:80\r\n\r\n",
             "HEAD /v1/kv/a;b=c HTTP/1.1\r\nHost: db.local\r\n\r\n",
-            "PUT /v1/kv/a HTTP/1.1\r\nOrigin: http://x\r\nSec-Fetch-Site: none\r\n\r\n")
+            "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nOrigin: http://x\r\nSec-Fetch-Site: none\r\n\r\n")
         .run(input -> {
           String answers = answers(input);
           assertThat(answers).doesNotContain("HTTP/1.1 5");

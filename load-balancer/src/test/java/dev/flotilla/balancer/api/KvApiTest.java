@@ -250,11 +250,9 @@ final class KvApiTest {
   @Test
   void conditionsThatMakeNoSenseAreRefused() {
     assertBad(API.call("PUT", "/v1/kv/k", "1", "If-Match", "5"));
-    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-Match", "\"1\", \"2\""));
-    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-None-Match", "\"1\""));
-    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-Match", "*", "If-None-Match", "*"));
+    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-Match", "\"1\" \"2\""));
+    assertBad(API.call("PUT", "/v1/kv/k", "1", "If-None-Match", "*, \"1\""));
     assertBad(API.call("PUT", "/v1/kv/k", "1", "Content-Range", "bytes 5-5/6"));
-    assertBad(API.call("DELETE", "/v1/kv/k", "", "If-None-Match", "*"));
     assertThat(KV.seen).isEmpty();
   }
 
@@ -292,7 +290,6 @@ final class KvApiTest {
     assertBad(API.call("PUT", "/v1/kv/k?tll=30s", "v"));
     assertBad(API.call("GET", "/v1/kv/k?ttl=30s", ""));
     assertBad(API.call("PUT", "/v1/kv/k?ttl=30s&ttl=40s", "v"));
-    assertBad(API.call("PUT", "/v1/kv/k", "v", "If-Match", "\"1\"", "If-Match", "\"2\""));
     assertBad(API.call("PUT", "/v1/kv/k", "v", "X-Timeout", "1s", "X-Timeout", "2s"));
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import dev.flotilla.balancer.http.JsonBody;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
@@ -82,7 +83,7 @@ final class JsonMessages {
         messages.add(built);
       }
     } catch (JacksonException e) {
-      throw new MalformedException("the JSON is malformed, too deep or has too many values");
+      throw new MalformedException("the JSON is malformed: " + JsonBody.describe(e));
     }
     return messages;
   }

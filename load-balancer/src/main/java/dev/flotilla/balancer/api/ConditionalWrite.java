@@ -1,0 +1,99 @@
+package dev.flotilla.balancer.api;
+
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Precondition;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * A write under conditions that no single command expresses, such as a list of ETags.
+ *
+ * <p>A command whose precondition fails reports the key's revision. If the conditions hold at that
+ * revision, the next command demands it. No read takes part, so the commands depend only on earlier
+ * answers, which the group remembers: a caller's retry replays them and takes effect once.
+ */
+final class ConditionalWrite {
+  private static final int MAX_ATTEMPTS = 16;
+
+  /** Never holds, and so only asks for the revision. */
+  private static final Precondition NEVER = new Precondition.RevisionIs(Long.MAX_VALUE);
+
+  private final KvCalls calls;
+  private final WebRequest request;
+  private final Preconditions conditions;
+  private final Function<Precondition, KvRequest> command;
+  private final boolean creates;
+  private final CallOptions options;
+  private final LongSupplier nanoTime;
+  private final long deadlineNanos;
+
+  ConditionalWrite(
+      KvCalls calls,
+      WebRequest request,
+      Preconditions conditions,
+      Function<Precondition, KvRequest> command,
+      LongSupplier nanoTime) {
+    this.calls = calls;
+    this.request = request;
+    this.conditions = conditions;
+    this.command = command;
+    this.creates = command.apply(NEVER) instanceof KvRequest.Put;
+    this.options = CallHeaders.parse(request);
+    this.nanoTime = nanoTime;
+    long max = calls.gate.limits().maxTimeout().toNanos();
+    long asked = options.timeoutNanos();
+    this.deadlineNanos = nanoTime.getAsLong() + (asked == 0 ? max : Math.min(asked, max));
+  }
+
+  /** Fails with {@link HttpProblem} when a command fails. */
+  CompletableFuture<KvAnswer> execute() {
+    return attempt(0, creates && conditions.holdAt(0) ? Precondition.ABSENT : NEVER);
+  }
+
+  private CompletableFuture<KvAnswer> attempt(int number, Precondition precondition) {
+    long leftNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
+    return request
+        .permit()
+        .execute(command.apply(precondition), options(number, leftNanos))
+        .thenCompose(answer -> {
+          if (answer instanceof KvAnswer.Failed) {
+            throw calls.problem(answer);
+          }
+          if (!(answer instanceof KvAnswer.ConditionFailed failed
+              && conditions.holdAt(failed.revision()))) {
+            return CompletableFuture.completedFuture(answer);
+          }
+          if (failed.revision() == 0 && !creates) {
+            throw calls.problem(new KvAnswer.Absent(failed.group(), failed.term()));
+          }
+          if (number + 1 == MAX_ATTEMPTS) {
+            throw HttpProblem.conflict("the key changes too often to evaluate these conditions");
+          }
+          return attempt(
+              number + 1,
+              failed.revision() == 0
+                  ? Precondition.ABSENT
+                  : new Precondition.RevisionIs(failed.revision()));
+        });
+  }
+
+  /** Each attempt is another command, so it needs a session of its own. */
+  private CallOptions options(int number, long timeoutNanos) {
+    CallerIdentity caller = options.identity();
+    return new CallOptions(
+        timeoutNanos,
+        caller == null
+            ? null
+            : new CallerIdentity(
+                caller.clientHigh(),
+                caller.clientLow() + number,
+                caller.seq(),
+                caller.ackedBelow()));
+  }
+}
