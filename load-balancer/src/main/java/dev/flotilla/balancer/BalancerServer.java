@@ -1,38 +1,37 @@
 package dev.flotilla.balancer;
 
-import dev.flotilla.control.cluster.AdminNodeCalls;
-import dev.flotilla.control.state.StateStore;
-import dev.flotilla.control.operations.ClusterOperations;
-import dev.flotilla.balancer.web.WebServices;
-import dev.flotilla.balancer.web.BalancerWeb;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ExecutorService;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
 import dev.flotilla.balancer.access.JwtKeys;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.access.JwtVerifier;
-import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.server.EtcdServer;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.WebServer;
+import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.TrafficMeter;
 import dev.flotilla.balancer.watch.KeyFeeds;
-import dev.flotilla.control.cluster.ClusterMonitor;
-import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.balancer.web.BalancerWeb;
+import dev.flotilla.balancer.web.WebServices;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.cluster.AdminNodeCalls;
+import dev.flotilla.control.cluster.ClusterMonitor;
+import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.control.cluster.LayoutRefresh;
+import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
 import dev.flotilla.slot.Slots;
 import dev.flotilla.tls.Credentials;
@@ -47,8 +46,11 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -128,6 +130,13 @@ public final class BalancerServer implements AutoCloseable {
     // The first request then finds known leaders and open streams.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(meta -> closers.push(meta::close));
+    List<String> seeds =
+        cluster.groups().stream()
+            .flatMap(group -> group.members().stream())
+            .map(GroupView.Member::address)
+            .distinct()
+            .toList();
+    closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
     closers.push(admin::close);
     AuditTrail audit = new AuditTrail(options.audit(), options.auditSink(), registry);

@@ -165,8 +165,8 @@ public final class RaftNode implements AutoCloseable {
 
   /**
    * Opens a replica while the node runs: the one on its disk, or else a new one. Pass it to {@link
-   * #start} from then on. A node that has deleted a replica of the group joins it, even if the
-   * group is declared new.
+   * #start} from then on. An open replica that has heard nothing of its group founds it, if the
+   * group is declared new. A node that has deleted a replica of the group only ever joins it.
    *
    * @return completes when the replica is durable; with false if it is open already, or is being
    *     opened or deleted. Continuations run on the node's threads and must not block

@@ -63,6 +63,11 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
         if (wanted || stored.contains(group)) {
           open.add(opening(spec, node.getNode(), node.getIncarnation()));
         }
+      } else if (replica.getMembersCount() == 0
+          && replica.getTerm() == 0
+          && opening(spec, node.getNode(), node.getIncarnation()).isNew()) {
+        // The node has opened it from its cluster file, and waits for a leader.
+        open.add(opening(spec, node.getNode(), node.getIncarnation()));
       } else if (!wanted && isRemovalCommitted(state.groups().get(group), replica)) {
         delete.add(new Delete(group, replica.getIncarnation()));
       }

@@ -1,19 +1,19 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
-import dev.flotilla.server.node.RingSlots;
-import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.layout.FileLayout;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.Comparator;
@@ -154,7 +154,7 @@ public final class InitCommand implements Callable<Integer> {
 
   /** With different cluster files, two nodes could bootstrap the same group independently. */
   private void requireSameClusterFile(ClusterConfig config, ClusterConnection cluster) {
-    Layout ours = RingSlots.layout(config);
+    Layout ours = FileLayout.of(config);
     List<String> addresses = List.copyOf(config.grpcAddresses().values());
     try (LayoutSources sources = new LayoutSources(addresses, cluster.network(), null)) {
       for (int i = 0; i < addresses.size(); i++) {

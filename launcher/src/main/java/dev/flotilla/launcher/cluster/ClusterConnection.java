@@ -1,18 +1,18 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.NodeAnswer;
-import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.server.node.RingSlots;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.tls.Credentials;
 import io.grpc.Deadline;
 import java.time.Duration;
@@ -44,7 +44,7 @@ public final class ClusterConnection implements AutoCloseable {
     this.credentials = ProcessCredentials.load(config, ProcessCredentials.ADMIN);
     this.network = new Network(1).with(credentials);
     this.admin = new GrpcClusterAdmin(network);
-    SlotTable slots = RingSlots.genesis(config);
+    SlotTable slots = FileLayout.of(config).slots();
     this.groups = config.groups().stream().map(group -> initialView(config, slots, group)).toList();
     this.monitor =
         new ClusterMonitor(admin, System::currentTimeMillis, timeout, stateHash, config::nodeName);

@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.certs.CertificateFolder;
@@ -9,18 +8,22 @@ import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.SetOption;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.layout.CurrentLayout;
+import dev.flotilla.server.node.Dismissal;
+import dev.flotilla.server.node.HostedGroups;
 import dev.flotilla.server.node.NodeInstance;
 import dev.flotilla.server.node.NodeResources;
 import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.server.node.ProcessTerminator;
-import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.SetOption;
-import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -177,7 +180,8 @@ public final class NodeCommand implements Callable<Integer> {
         ServerStart.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
     Optional<Inbox> launcher = ServerStart.attach(cluster, signals, supervised);
-    List<ClusterConfig.Group> lost = NodeInstance.lostBy(cluster, self);
+    List<ClusterConfig.Group> lost =
+        HostedGroups.lostBy(CurrentLayout.lastKnown(cluster, List.of(self)).config(), self);
     try (NodeResources resources = NodeResources.create(cluster, List.of(self))) {
       NodeInstance instance = start(cluster, self, resources);
       launcher.ifPresent(inbox -> inbox.announce(self.name()));
@@ -191,10 +195,9 @@ public final class NodeCommand implements Callable<Integer> {
                   ProcessHandle.current().pid()));
       printJoinAdvice(self);
       printLostGroups(lost);
-      while (!signals.awaitOr(instance.bootstrapRequested())) {
+      if (!signals.awaitOr(instance.dismissed())) {
         instance.shutdown(STOP_MILLIS);
-        instance = start(cluster, self, resources);
-        terminal.line(self.name() + " received flotilla init and starts its groups.");
+        return leave(instance.dismissed().join());
       }
       String why = signals.await();
       terminal.line(why + ": " + self.name() + " transfers its leaderships, flushes and stops.");
@@ -203,6 +206,14 @@ public final class NodeCommand implements Callable<Integer> {
       Thread.currentThread().interrupt();
       return ExitCode.FAILED;
     }
+    return ExitCode.DONE;
+  }
+
+  private int leave(Dismissal dismissal) {
+    if (!dismissal.removed()) {
+      throw CommandFailure.badConfiguration(dismissal.message(), "");
+    }
+    terminal.line(dismissal.message() + " It has stopped.");
     return ExitCode.DONE;
   }
 

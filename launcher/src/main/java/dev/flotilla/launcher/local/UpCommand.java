@@ -1,9 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.server.Version;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
@@ -15,18 +13,20 @@ import dev.flotilla.launcher.cluster.Readiness;
 import dev.flotilla.launcher.cluster.Rehearsal;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.cluster.Supervisor;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
-import dev.flotilla.server.node.NodeInstance;
-import dev.flotilla.server.node.ProcessTerminator;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Banner;
-import dev.flotilla.server.json.Json;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.DirectoryLock;
+import dev.flotilla.server.Version;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.server.node.HostedGroups;
+import dev.flotilla.server.node.ProcessTerminator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -165,7 +165,7 @@ public final class UpCommand implements Callable<Integer> {
     for (ClusterConfig.Group group : config.groups()) {
       List<ClusterConfig.Node> hosts = config.hostsOf(group);
       List<ClusterConfig.Node> without =
-          hosts.stream().filter(node -> NodeInstance.lostBy(config, node).contains(group)).toList();
+          hosts.stream().filter(node -> HostedGroups.lostBy(config, node).contains(group)).toList();
       if (!without.isEmpty()) {
         terminal.problem(
             "warning: %s is initialised, but %s %s no data of it: %s"

@@ -4,22 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.StoredValue;
-import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.ClusterYaml;
-import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.NodeInstance;
-import dev.flotilla.server.node.NodeResources;
-import dev.flotilla.server.node.RingSlots;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -28,6 +21,13 @@ import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.server.node.NodeInstance;
+import dev.flotilla.server.node.NodeResources;
+import dev.flotilla.testing.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
@@ -92,24 +92,8 @@ class InitCommandTest {
     resources.close();
   }
 
-  /** Starts a node, and starts it again when it is told to begin, as {@code flotilla node} does. */
   private void start(String name) {
-    NodeInstance waiting = instance(name);
-    nodes.put(name, CompletableFuture.completedFuture(waiting));
-    var _ =
-        waiting
-            .bootstrapRequested()
-            .thenRun(() ->
-                nodes.put(
-                    name,
-                    CompletableFuture.supplyAsync(() -> {
-                      try {
-                        waiting.shutdown(STOP_MILLIS);
-                      } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                      }
-                      return instance(name);
-                    })));
+    nodes.put(name, CompletableFuture.completedFuture(instance(name)));
   }
 
   private NodeInstance instance(String name) {
@@ -158,7 +142,7 @@ class InitCommandTest {
     assertThat(second.out()).contains("is already initialised; nothing was changed.");
 
     try (MetaConnection connection =
-        new MetaConnection(RingSlots.layout(config), resources.network())) {
+        new MetaConnection(FileLayout.of(config), resources.network())) {
       awaitMembersInMeta(connection.store(), 1, 2, 3);
       // As if a leader had ended after it brought n3 back, and before it wrote that.
       Members before =
@@ -208,7 +192,7 @@ class InitCommandTest {
             .usePlaintext()
             .build();
     try (MetaConnection connection =
-        new MetaConnection(RingSlots.layout(config), resources.network())) {
+        new MetaConnection(FileLayout.of(config), resources.network())) {
       awaitMembersInMeta(connection.store(), 1, 2);
       members("add", "meta", "n2");
       Awaitility.await().until(() -> membersOfMeta(n1), known -> known.contains(2));

@@ -6,9 +6,9 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.MvccService;
@@ -17,8 +17,6 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.node.RingSlots;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
@@ -28,6 +26,8 @@ import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.FileLayout;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
@@ -41,7 +41,7 @@ public final class EtcdGroup implements AutoCloseable {
   private final MvccService service;
 
   public EtcdGroup(ClusterConfig config) {
-    Layout layout = RingSlots.layout(config);
+    Layout layout = FileLayout.of(config);
     group = config.groupNamed("etcd").id();
     connections = new GrpcConnections(Map.of(), NodeClient.Options.of(layout.clusterId()), network);
     service =

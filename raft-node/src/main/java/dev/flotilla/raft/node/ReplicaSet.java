@@ -108,8 +108,12 @@ final class ReplicaSet {
 
   void open(ReplicaSpec spec, CompletableFuture<Boolean> done) {
     int group = spec.group();
-    if (open.containsKey(group) || running.putIfAbsent(group, done) != null) {
+    boolean isOpen = open.containsKey(group);
+    if ((isOpen && !(spec.isNew() && awaitsBootstrap(group)))
+        || running.putIfAbsent(group, done) != null) {
       done.complete(false);
+    } else if (isOpen) {
+      close(group, () -> prepare(spec));
     } else if (halfDeleted.contains(group)) {
       erase(group, () -> prepare(spec));
     } else {
@@ -159,8 +163,7 @@ final class ReplicaSet {
     for (ReplicaSpec spec : waiting) {
       if (spec.isNew()) {
         founded.add(new CompletableFuture<>());
-        running.put(spec.group(), founded.getLast());
-        close(spec.group(), () -> prepare(spec));
+        open(spec, founded.getLast());
       }
     }
     var _ =

@@ -20,18 +20,22 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for operators' tools. */
 final class AdminService extends AdminGrpc.AdminImplBase {
   private final NodeHandler node;
   private final NodeLevel level;
+  private final Supplier<List<String>> oldClients;
   private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
 
-  AdminService(NodeHandler node, NodeLevel level) {
+  AdminService(NodeHandler node, NodeLevel level, Supplier<List<String>> oldClients) {
+    this.oldClients = oldClients;
     this.node = node;
     this.level = level;
   }
@@ -54,6 +58,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setNewestLevel(Levels.NEWEST)
         .setFormat(level.format())
         .setLevel(level.level())
+        .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
         .build();
   }

@@ -1,66 +1,69 @@
 package dev.flotilla.raft.transport;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.GroupKind;
-import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
-import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.control.v1.ControlGrpc;
+import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.request.ReplyOutbox;
-import dev.flotilla.range.KeyInterval;
 import io.grpc.Attributes;
+import io.grpc.BindableService;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.Set;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Serves client streams. It passes commands and queries to the node and refuses the rest. */
 final class ClientService extends ClientGrpc.ClientImplBase {
-  private static final KeyInterval LAYOUT_KEYS =
-      KeyInterval.ofPrefix(ByteString.copyFromUtf8("layout/"));
-
-  /** Clients read this absent key to wait for the next revision. */
-  private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
+  private static final int MAX_OLD_CLIENTS = 100;
 
   private final Supplier<ClusterLayout> layout;
   private final String clusterId;
   private final NodeHandler node;
   private final Network network;
-  private final Set<ClientStream> streams = ConcurrentHashMap.newKeySet();
+  private final Map<ClientStream, Requests> streams = new ConcurrentHashMap<>();
 
-  /** Groups that store the layout and access rules. Only privileged clients may change them. */
-  private final Set<Integer> controlPlane;
+  private final CallRules rules;
 
-  ClientService(Supplier<ClusterLayout> layout, NodeHandler node, Network network) {
-    ClusterLayout first = layout.get();
-    this.clusterId = first.getClusterId();
+  ClientService(
+      Supplier<ClusterLayout> layout, NodeHandler node, Network network, CallRules rules) {
+    this.clusterId = layout.get().getClusterId();
     this.layout = layout;
     this.node = node;
     this.network = network;
-    this.controlPlane =
-        first.getGroupsList().stream()
-            .filter(group ->
-                group.getKind() == GroupKind.GROUP_KIND_MVCC && group.getName().equals("meta"))
-            .map(GroupLayout::getId)
-            .collect(Collectors.toUnmodifiableSet());
+    this.rules = rules;
   }
 
   @Override
   public StreamObserver<RequestBatch> exchange(StreamObserver<ReplyBatch> replies) {
+    return open(replies, node::submit);
+  }
+
+  /** The same exchange for the control plane, whose commands are the node's own. */
+  BindableService control() {
+    return new ControlGrpc.ControlImplBase() {
+      @Override
+      public StreamObserver<RequestBatch> exchange(StreamObserver<ReplyBatch> replies) {
+        return open(replies, node::submitOwn);
+      }
+    };
+  }
+
+  private StreamObserver<RequestBatch> open(
+      StreamObserver<ReplyBatch> replies, BiConsumer<ClientChannel, RequestBatch> submit) {
     ServerCallStreamObserver<ReplyBatch> out = (ServerCallStreamObserver<ReplyBatch>) replies;
     Attributes call = CallAttributes.current();
     ClientStream stream =
@@ -75,8 +78,22 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     out.setOnReadyHandler(stream::flush);
     out.setOnCancelHandler(closed);
     out.setOnCloseHandler(closed);
-    streams.add(stream);
-    return new Requests(stream, MethodAccess.mayConfigure(call, clusterId));
+    Requests requests =
+        new Requests(
+            stream, submit, MethodAccess.mayConfigure(call, clusterId), MethodAccess.caller());
+    streams.put(stream, requests);
+    return requests;
+  }
+
+  /** The callers with an open stream that have declared no level, as release 0.1 does not. */
+  List<String> oldClients() {
+    return streams.values().stream()
+        .filter(requests -> requests.level == 0)
+        .map(requests -> requests.caller)
+        .distinct()
+        .sorted()
+        .limit(MAX_OLD_CLIENTS)
+        .toList();
   }
 
   @Override
@@ -89,22 +106,29 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   }
 
   void endStreams() {
-    for (ClientStream stream : streams) {
+    for (ClientStream stream : streams.keySet()) {
       stream.finish();
     }
   }
 
   private final class Requests implements StreamObserver<RequestBatch> {
     private final ClientStream stream;
-    private final boolean mayConfigure;
-    private boolean admitted;
+    private final BiConsumer<ClientChannel, RequestBatch> submit;
+    private final boolean privileged;
+    private final String caller;
 
-    /**
-     * @param mayConfigure whether the client may change the control plane
-     */
-    Requests(ClientStream stream, boolean mayConfigure) {
+    /** As the client has declared it; -1 until its first batch is accepted. */
+    private volatile int level = -1;
+
+    Requests(
+        ClientStream stream,
+        BiConsumer<ClientChannel, RequestBatch> submit,
+        boolean privileged,
+        String caller) {
       this.stream = stream;
-      this.mayConfigure = mayConfigure;
+      this.submit = submit;
+      this.privileged = privileged;
+      this.caller = caller;
     }
 
     @Override
@@ -112,18 +136,18 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (stream.hasEnded()) {
         return;
       }
-      if (!admitted && !admit(batch)) {
+      if (level < 0 && !admit(batch)) {
         return;
       }
       RequestBatch accepted = refuseInvalid(batch);
       if (accepted.getRequestsCount() > 0) {
-        node.submit(stream, accepted);
+        submit.accept(stream, accepted);
       }
     }
 
     private boolean admit(RequestBatch first) {
       if (first.getClusterId().equals(clusterId)) {
-        admitted = true;
+        level = Math.max(0, first.getLevel());
         return true;
       }
       // The status code tells the client that no request on this stream was accepted.
@@ -164,12 +188,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (request.getGroup() <= 0 || !(request.hasCommand() || request.hasQuery())) {
         return "a request names a group and holds a command or a query";
       }
-      if (mayConfigure || !controlPlane.contains(request.getGroup())) {
-        return null;
-      }
-      return request.hasQuery() && readsLayoutOnly(request.getQuery())
-          ? null
-          : "the group meta is for nodes, balancers and operators; others may read its layout only";
+      return rules.refusal(request, level, privileged);
     }
 
     @Override
@@ -181,26 +200,5 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     public void onCompleted() {
       stream.finish();
     }
-  }
-
-  /** The group meta also holds the hashes of passwords and tokens. */
-  private static boolean readsLayoutOnly(ByteString bytes) {
-    Query query;
-    try {
-      query = Query.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      return false;
-    }
-    return switch (query.getOpCase()) {
-      case RANGE -> isLayout(query.getRange().getKey(), query.getRange().getRangeEnd());
-      case EVENTS -> isLayout(query.getEvents().getKey(), query.getEvents().getRangeEnd());
-      case STATE, OP_NOT_SET -> true;
-      case TXN, LEASE, LEASES -> false;
-    };
-  }
-
-  private static boolean isLayout(ByteString key, ByteString rangeEnd) {
-    KeyInterval keys = KeyInterval.of(key, rangeEnd);
-    return LAYOUT_KEYS.covers(keys) || keys.equals(NO_KEY);
   }
 }

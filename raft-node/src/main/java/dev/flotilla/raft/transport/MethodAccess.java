@@ -9,11 +9,14 @@ import static dev.flotilla.tls.CertificateIdentity.Role.NODE;
 import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.LocalCaller;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
+import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
+import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
 import io.grpc.Attributes;
+import io.grpc.ForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -42,10 +45,12 @@ final class MethodAccess implements ServerInterceptor {
           row(PeerGrpc.getBulkMethod(), NODE),
           // Leaders write the members of their groups to the group meta.
           row(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
-          row(ClientGrpc.getLayoutMethod(), BALANCER, ADMIN, CLIENT, MONITOR),
-          row(AdminGrpc.getStatusMethod(), BALANCER, ADMIN, CLIENT, MONITOR),
+          row(ControlGrpc.getExchangeMethod(), NODE),
+          row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR),
+          // The driver asks for the status and moves replicas.
+          row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR),
           row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
-          row(AdminGrpc.getChangeMembersMethod(), BALANCER, ADMIN),
+          row(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
           row(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
           // On Kubernetes operators call from a balancer's pod.
           row(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
@@ -64,12 +69,14 @@ final class MethodAccess implements ServerInterceptor {
 
   private final String cluster;
   private final boolean adminFromAnywhere;
+  private final CallRules rules;
 
   /**
    * @param adminFromAnywhere whether callers without a certificate may change the node and its
    *     groups from other machines
    */
-  MethodAccess(String cluster, boolean adminFromAnywhere) {
+  MethodAccess(String cluster, boolean adminFromAnywhere, CallRules rules) {
+    this.rules = rules;
     this.cluster = cluster;
     this.adminFromAnywhere = adminFromAnywhere;
   }
@@ -124,8 +131,36 @@ final class MethodAccess implements ServerInterceptor {
     if (denial.isEmpty()) {
       return next.startCall(call, headers);
     }
-    call.close(Status.PERMISSION_DENIED.withDescription(denial.get()), new Metadata());
+    Status denied = Status.PERMISSION_DENIED.withDescription(denial.get());
+    boolean isChange = method.equals(AdminGrpc.getChangeMembersMethod().getFullMethodName());
+    if (session == null && isChange && rules.hasOrders()) {
+      return onlyIfOrdered(call, next.startCall(call, headers), denied);
+    }
+    call.close(denied, new Metadata());
     return new ServerCall.Listener<>() {};
+  }
+
+  /** Without certificates, the driver on another machine is known only by what it asks for. */
+  private <Q> ServerCall.Listener<Q> onlyIfOrdered(
+      ServerCall<Q, ?> call, ServerCall.Listener<Q> service, Status denied) {
+    return new ForwardingServerCallListener<>() {
+      private ServerCall.Listener<Q> next = service;
+
+      @Override
+      protected ServerCall.Listener<Q> delegate() {
+        return next;
+      }
+
+      @Override
+      public void onMessage(Q message) {
+        boolean ordered = message instanceof ChangeMembersRequest change && rules.isOrdered(change);
+        if (!ordered && next.equals(service)) {
+          next = new ServerCall.Listener<>() {};
+          call.close(denied, new Metadata());
+        }
+        super.onMessage(message);
+      }
+    };
   }
 
   private Optional<String> denialByAddress(String method, Attributes call) {

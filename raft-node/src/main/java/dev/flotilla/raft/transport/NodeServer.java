@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** A node's gRPC server: the peer, client and admin services on one port. */
+/** A node's gRPC server: the peer, client, control and admin services on one port. */
 public final class NodeServer implements AutoCloseable {
   private static final long DRAIN_MILLIS = 300;
 
@@ -51,21 +51,35 @@ public final class NodeServer implements AutoCloseable {
       Network network,
       boolean adminFromAnywhere)
       throws IOException {
+    return start(listen, layout, transport, node, network, adminFromAnywhere, CallRules.NONE);
+  }
+
+  /** Starts a server that asks the rules about each request. */
+  public static NodeServer start(
+      NodeAddress listen,
+      Supplier<ClusterLayout> layout,
+      GrpcTransport transport,
+      NodeHandler node,
+      Network network,
+      boolean adminFromAnywhere,
+      CallRules rules)
+      throws IOException {
     InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
     if (address.isUnresolved()) {
       throw new IOException("cannot listen on " + listen + ": unknown host");
     }
-    ClientService clients = new ClientService(layout, node, network);
+    ClientService clients = new ClientService(layout, node, network, rules);
     RefusedCalls refused = new RefusedCalls();
     Server server =
         network
             .serverBuilder(address)
             .addStreamTracerFactory(refused)
             .addService(transport.service())
-            .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere))
+            .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere, rules))
             .intercept(new CallAttributes())
             .addService(clients)
-            .addService(new AdminService(node, transport.level()))
+            .addService(clients.control())
+            .addService(new AdminService(node, transport.level(), clients::oldClients))
             .build();
     try {
       return new NodeServer(server.start(), clients, refused);

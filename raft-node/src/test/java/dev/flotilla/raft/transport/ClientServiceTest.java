@@ -8,16 +8,10 @@ import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
-import dev.flotilla.proto.client.v1.GroupKind;
-import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
-import dev.flotilla.proto.mvcc.v1.Query;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.proto.mvcc.v1.ReadEvents;
-import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.raft.ClientChannel;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -34,6 +28,7 @@ import java.security.cert.CertificateFactory;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -57,18 +52,17 @@ final class ClientServiceTest {
   private static final int DATA = 1;
   private static final int META = 2;
 
-  private static final ClusterLayout LAYOUT =
-      ClusterLayout.newBuilder()
-          .setClusterId("c1")
-          .addGroups(
-              GroupLayout.newBuilder().setId(DATA).setName("g1").setKind(GroupKind.GROUP_KIND_KV))
-          .addGroups(
-              GroupLayout.newBuilder()
-                  .setId(META)
-                  .setName("meta")
-                  .setKind(GroupKind.GROUP_KIND_MVCC))
-          .build();
+  private static final ClusterLayout LAYOUT = ClusterLayout.newBuilder().setClusterId("c1").build();
 
+  private static final CallRules RULES =
+      new CallRules() {
+        @Override
+        public @Nullable String refusal(Request request, int level, boolean privileged) {
+          return privileged || request.getGroup() != META ? null : "not for programs";
+        }
+      };
+
+  private int level;
   private final Network network = new Network(1);
   private final List<Request> submitted = new CopyOnWriteArrayList<>();
   private final List<Reply> replies = new CopyOnWriteArrayList<>();
@@ -80,7 +74,7 @@ final class ClientServiceTest {
 
   @Test
   void aProgramsCertificateIsForKeysAndNotForTheControlPlane() throws Exception {
-    send(program(), command(1, DATA), command(2, META), query(3, META));
+    send(program(), command(1, DATA), command(2, META), query(3, DATA));
 
     assertThat(submitted).extracting(Request::getId).containsExactly(1L, 3L);
     await().until(() -> !replies.isEmpty());
@@ -101,36 +95,11 @@ final class ClientServiceTest {
     return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session).build();
   }
 
-  /** The group also holds the hashes of passwords and tokens. */
   @Test
-  void aProgramReadsTheLayoutAndNothingElseOfTheControlPlane() throws Exception {
-    ReadEvents.Builder layout =
-        ReadEvents.newBuilder()
-            .setKey(ByteString.copyFromUtf8("layout/"))
-            .setRangeEnd(ByteString.copyFromUtf8("layout0"));
-    send(
-        program(),
-        ofMeta(1, range("layout/", "layout0")),
-        ofMeta(2, range("\0", "")),
-        ofMeta(3, Query.newBuilder().setEvents(layout)),
-        ofMeta(4, range("access", "")),
-        ofMeta(5, range("\0", "\0")),
-        ofMeta(6, range("layout/", "\0")),
-        ofMeta(7, Query.newBuilder().setEvents(ReadEvents.getDefaultInstance())),
-        ofMeta(8, Query.newBuilder().setTxn(TxnRequest.getDefaultInstance())));
-    assertThat(submitted).extracting(Request::getId).containsExactly(1L, 2L, 3L);
-  }
-
-  private static Query.Builder range(String key, String end) {
-    return Query.newBuilder()
-        .setRange(
-            RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setRangeEnd(ByteString.copyFromUtf8(end)));
-  }
-
-  private static Request ofMeta(long id, Query.Builder query) {
-    return query(id, META).toBuilder().setQuery(query.build().toByteString()).build();
+  void aClientThatDeclaresNoLevelIsListedAsOld() {
+    assertThat(send(Attributes.EMPTY, command(1, DATA)).oldClients()).hasSize(1);
+    level = 3;
+    assertThat(send(Attributes.EMPTY, command(1, DATA)).oldClients()).isEmpty();
   }
 
   @Test
@@ -150,7 +119,7 @@ final class ClientServiceTest {
 
   /** Sends a batch as gRPC would. */
   @SuppressWarnings("unchecked") // the service's own method has these types
-  private void send(Attributes connection, Request... requests) {
+  private ClientService send(Attributes connection, Request... requests) {
     PassiveNode node =
         new PassiveNode() {
           @Override
@@ -158,16 +127,22 @@ final class ClientServiceTest {
             submitted.addAll(batch.getRequestsList());
           }
         };
+    ClientService service = new ClientService(() -> LAYOUT, node, network, RULES);
     ServerCallHandler<RequestBatch, ReplyBatch> handler =
         (ServerCallHandler<RequestBatch, ReplyBatch>)
-            new ClientService(() -> LAYOUT, node, network)
+            service
                 .bindService()
                 .getMethod(ClientGrpc.getExchangeMethod().getFullMethodName())
                 .getServerCallHandler();
     new CallAttributes()
         .interceptCall(new Exchange(connection), new Metadata(), handler)
         .onMessage(
-            RequestBatch.newBuilder().setClusterId("c1").addAllRequests(List.of(requests)).build());
+            RequestBatch.newBuilder()
+                .setClusterId("c1")
+                .setLevel(level)
+                .addAllRequests(List.of(requests))
+                .build());
+    return service;
   }
 
   private final class Exchange extends ServerCall<RequestBatch, ReplyBatch> {

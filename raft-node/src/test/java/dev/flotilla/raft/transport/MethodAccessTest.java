@@ -3,6 +3,8 @@ package dev.flotilla.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.AdminGrpc;
+import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.tls.CertificateIdentity;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -51,12 +53,52 @@ final class MethodAccessTest {
         .doesNotContain(CertificateIdentity.Role.CLIENT);
   }
 
+  @Test
+  void onlyNodesSendCommandsOfTheControlPlane() {
+    assertThat(MethodAccess.ROLES.get(ControlGrpc.getExchangeMethod().getFullMethodName()))
+        .containsExactly(CertificateIdentity.Role.NODE);
+  }
+
+  @Test
+  void anotherMachineMayAskForTheChangeThatTheControlPlaneHasOrdered() {
+    CallRules firstGroup =
+        new CallRules() {
+          @Override
+          public boolean hasOrders() {
+            return true;
+          }
+
+          @Override
+          public boolean isOrdered(ChangeMembersRequest change) {
+            return change.getGroup() == 1;
+          }
+        };
+    List<Status.Code> closed = new ArrayList<>();
+    List<Integer> reached = new ArrayList<>();
+    for (int group = 1; group <= 2; group++) {
+      new MethodAccess("c1", false, firstGroup)
+          .interceptCall(
+              new Call<>(address(192, 0, 2, 77), AdminGrpc.getChangeMembersMethod(), closed),
+              new Metadata(),
+              (_, _) ->
+                  new ServerCall.Listener<ChangeMembersRequest>() {
+                    @Override
+                    public void onMessage(ChangeMembersRequest change) {
+                      reached.add(change.getGroup());
+                    }
+                  })
+          .onMessage(ChangeMembersRequest.newBuilder().setGroup(group).build());
+    }
+    assertThat(reached).containsExactly(1);
+    assertThat(closed).containsExactly(Status.Code.PERMISSION_DENIED);
+  }
+
   /** How the call was closed; empty when it reached the service. */
   private static <Q, A> List<Status.Code> answers(
       boolean anywhere, InetAddress caller, MethodDescriptor<Q, A> method) {
     List<Status.Code> closed = new ArrayList<>();
     List<String> reached = new ArrayList<>();
-    new MethodAccess("c1", anywhere)
+    new MethodAccess("c1", anywhere, CallRules.NONE)
         .interceptCall(
             new Call<>(caller, method, closed),
             new Metadata(),

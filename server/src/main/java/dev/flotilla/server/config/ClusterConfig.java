@@ -211,13 +211,20 @@ public record ClusterConfig(
    * @param directory the node's own folder; absolute
    * @param joins ids of groups that the node hosts a replica of without being an initial member.
    *     Only the group's log decides whether it is a member
+   * @param zone its failure domain; empty = none is named
    */
   public record Node(
-      int id, String name, Endpoint grpc, Endpoint http, Path directory, List<Integer> joins) {
+      int id,
+      String name,
+      Endpoint grpc,
+      Endpoint http,
+      Path directory,
+      List<Integer> joins,
+      String zone) {
 
     /** A node that joins no groups later. */
     public Node(int id, String name, Endpoint grpc, Endpoint http, Path directory) {
-      this(id, name, grpc, http, directory, List.of());
+      this(id, name, grpc, http, directory, List.of(), "");
     }
 
     public Node {
@@ -230,7 +237,11 @@ public record ClusterConfig(
     }
 
     public Node joining(List<Integer> groups) {
-      return new Node(id, name, grpc, http, directory, groups);
+      return new Node(id, name, grpc, http, directory, groups, zone);
+    }
+
+    public Node in(String otherZone) {
+      return new Node(id, name, grpc, http, directory, joins, otherZone);
     }
   }
 
@@ -328,6 +339,17 @@ public record ClusterConfig(
     all.add(added);
     return new ClusterConfig(
         clusterId, directory, bootstrap, groups, all, balancer, security, tuning);
+  }
+
+  /** The same settings for other groups and nodes. */
+  public ClusterConfig with(List<Group> otherGroups, List<Node> otherNodes) {
+    return new ClusterConfig(
+        clusterId, directory, bootstrap, otherGroups, otherNodes, balancer, security, tuning);
+  }
+
+  /** The control plane's own group. */
+  public Group meta() {
+    return groups.stream().filter(Group::isMeta).findFirst().orElseThrow();
   }
 
   public ClusterConfig withBootstrap(boolean isNew) {

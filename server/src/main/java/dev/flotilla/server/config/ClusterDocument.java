@@ -74,7 +74,8 @@ public record ClusterDocument(
       Endpoint grpc,
       @Nullable Endpoint http,
       @Nullable String directory,
-      @Setting List<String> join) {}
+      @Setting List<String> join,
+      @Nullable String zone) {}
 
   static ClusterDocument of(ClusterConfig config) {
     return new ClusterDocument(
@@ -90,7 +91,8 @@ public record ClusterDocument(
                     node.grpc(),
                     node.http(),
                     ClusterYaml.relative(node.directory(), config.directory()),
-                    node.joins().stream().map(config::groupName).toList()))
+                    node.joins().stream().map(config::groupName).toList(),
+                    node.zone().isEmpty() ? null : node.zone()))
             .toList(),
         config.balancer(),
         config.security().admin(),
@@ -142,6 +144,9 @@ public record ClusterDocument(
     for (NodeEntry node : nodes) {
       String path = "nodes." + node.name;
       int id = nodeIds.getOrDefault(node.name, 0);
+      if (node.zone != null) {
+        checkName(node.zone, path + ".zone");
+      }
       List<Integer> joins = ids(node.join, groupIds, "group", path + ".join");
       for (Group group : allGroups) {
         if (joins.contains(group.id()) && group.nodes().contains(id)) {
@@ -157,7 +162,8 @@ public record ClusterDocument(
               node.grpc,
               http(node),
               directory.resolve(node.directory == null ? node.name : node.directory).normalize(),
-              joins));
+              joins,
+              node.zone == null ? "" : node.zone));
     }
     ClusterConfig config =
         new ClusterConfig(

@@ -140,7 +140,8 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         loopback(node.grpc().listen().port() + by),
         loopback(node.http().listen().port() + by),
         node.directory(),
-        node.joins());
+        node.joins(),
+        node.zone());
   }
 
   private static boolean isLocal(Endpoint endpoint) {

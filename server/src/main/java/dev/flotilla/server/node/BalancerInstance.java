@@ -3,16 +3,17 @@ package dev.flotilla.server.node;
 import dev.flotilla.balancer.BalancerOptions;
 import dev.flotilla.balancer.BalancerServer;
 import dev.flotilla.balancer.EtcdOptions;
-import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.net.Network;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.AccessFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.net.Network;
+import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,7 +74,7 @@ public final class BalancerInstance implements AutoCloseable {
       throws IOException {
     Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.BALANCER);
     return new BalancerOptions(
-        RingSlots.layout(config),
+        FileLayout.of(config),
         http(config, config.balancer().listen(), credentials),
         etcd(config, credentials),
         Version.text(),

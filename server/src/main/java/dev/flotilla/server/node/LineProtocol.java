@@ -3,11 +3,8 @@ package dev.flotilla.server.node;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.Tuning;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
@@ -23,11 +20,17 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Tuning;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.slot.Slots;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,24 +38,28 @@ import org.jspecify.annotations.Nullable;
  * key}. The response is one line of JSON.
  *
  * <p>The node serves the groups it leads. For other groups it returns the address of the leader or
- * of another member. Commands are never retried, so an outcome may be unknown.
+ * of another member. A request waits while its slot moves. Otherwise commands are never retried, so
+ * an outcome may be unknown.
  */
 final class LineProtocol {
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final Map<String, String> DONE = Map.of("status", "OK");
 
-  private final ClusterConfig config;
+  /** The pause before a request whose slot was moving is sent again. */
+  private static final long PAUSE_MILLIS = 10;
+
+  private static final int MAX_REFUSAL_BYTES = 1_024;
+
+  private final Supplier<CurrentLayout> layout;
   private final ClusterConfig.Node self;
-  private final SlotTable slots;
   private final NodeHandler node;
   private final Tuning.Limits limits;
 
-  LineProtocol(ClusterConfig config, ClusterConfig.Node self, NodeHandler node) {
-    this.config = config;
+  LineProtocol(Supplier<CurrentLayout> layout, ClusterConfig.Node self, NodeHandler node) {
+    this.layout = layout;
     this.self = self;
-    this.slots = RingSlots.genesis(config);
     this.node = node;
-    this.limits = config.tuning().limits();
+    this.limits = layout.get().config().tuning().limits();
   }
 
   /** The longest line that may be a command. */
@@ -99,14 +106,9 @@ final class LineProtocol {
           "a key has at most %d bytes and a value %d"
               .formatted(limits.keyBytes(), limits.valueBytes()));
     }
-    int owner = slots.groupOf(Slots.of(key.toByteArray()));
-    ClusterConfig.Group group =
-        config.groups().stream().filter(known -> known.id() == owner).findFirst().orElseThrow();
-    if (!config.groupsOf(self).contains(group)) {
-      return completed(notLeader(config.hostsOf(group).getFirst()));
-    }
+    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
     if (get) {
-      return read(owner, key, KvRequest.Get.INLINE_BYTES, reserveMemory);
+      return read(key, KvRequest.Get.INLINE_BYTES, reserveMemory, deadlineNanos);
     }
     Command.Builder command = Command.newBuilder();
     if (set) {
@@ -114,17 +116,18 @@ final class LineProtocol {
     } else {
       command.setDelete(Delete.newBuilder().setKey(key));
     }
-    return submit(Request.newBuilder().setGroup(owner).setCommand(command.build().toByteString()))
+    return toOwner(
+            key, Request.newBuilder().setCommand(command.build().toByteString()), deadlineNanos)
         .thenApply(reply ->
             isApplied(reply) ? written(parse(CommandResult.parser(), reply)) : failed(reply));
   }
 
   /** The first read omits a large value. A second read fetches it after reserving memory. */
   private CompletableFuture<Map<String, ?>> read(
-      int group, ByteString key, int maxValueBytes, BooleanSupplier reserveMemory) {
+      ByteString key, int maxValueBytes, BooleanSupplier reserveMemory, long deadlineNanos) {
     Get get = Get.newBuilder().setKey(key).setMaxValueBytes(maxValueBytes).build();
     ByteString query = Query.newBuilder().setGet(get).build().toByteString();
-    return submit(Request.newBuilder().setGroup(group).setQuery(query))
+    return toOwner(key, Request.newBuilder().setQuery(query), deadlineNanos)
         .thenCompose(reply -> {
           if (!isApplied(reply)) {
             return completed(failed(reply));
@@ -134,9 +137,58 @@ final class LineProtocol {
             return completed(found(result));
           }
           return reserveMemory.getAsBoolean()
-              ? read(group, key, (int) limits.valueBytes(), reserveMemory)
+              ? read(key, (int) limits.valueBytes(), reserveMemory, deadlineNanos)
               : completed(tooManyRequests());
         });
+  }
+
+  /** Sends a request to the group that owns the key, and again while the key's slot moves. */
+  private CompletableFuture<Reply> toOwner(
+      ByteString key, Request.Builder request, long deadlineNanos) {
+    CurrentLayout current = layout.get();
+    GroupView owner =
+        current
+            .layout()
+            .group(current.layout().slots().groupOf(Slots.of(key.toByteArray())))
+            .orElseThrow();
+    Reply.Builder elsewhere =
+        Reply.newBuilder()
+            .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
+            .setError(ErrorCode.ERROR_CODE_NOT_LEADER);
+    owner.members().stream()
+        .filter(member -> member.node() != self.id())
+        .findFirst()
+        .ifPresent(member -> elsewhere.getLeaderBuilder().setNode(member.node()));
+    long leftMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+    return submit(
+            request
+                .setGroup(owner.id())
+                .setTimeoutMillis(Math.clamp(leftMillis, 1, TIMEOUT_MILLIS)))
+        .thenCompose(reply -> {
+          if (reply.getError() == ErrorCode.ERROR_CODE_UNKNOWN_GROUP) {
+            return CompletableFuture.completedFuture(elsewhere.build());
+          }
+          if (leftMillis <= PAUSE_MILLIS || !isMoving(request, reply)) {
+            return CompletableFuture.completedFuture(reply);
+          }
+          return CompletableFuture.supplyAsync(
+                  () -> toOwner(key, request, deadlineNanos),
+                  CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS))
+              .thenCompose(again -> again);
+        });
+  }
+
+  /** Neither answer has had an effect. The group may know of a move before this node does. */
+  private static boolean isMoving(Request.Builder request, Reply reply) {
+    // A refusal is short, so a large value is not parsed twice.
+    if (!isApplied(reply) || reply.getResult().size() > MAX_REFUSAL_BYTES) {
+      return false;
+    }
+    Status status =
+        request.hasCommand()
+            ? parse(CommandResult.parser(), reply).getStatus()
+            : parse(QueryResult.parser(), reply).getStatus();
+    return status == Status.STATUS_SLOT_MOVING || status == Status.STATUS_WRONG_SHARD;
   }
 
   private CompletableFuture<Reply> submit(Request.Builder request) {
@@ -153,10 +205,7 @@ final class LineProtocol {
             // Replies are not buffered.
           }
         },
-        RequestBatch.newBuilder()
-            .setClusterId(config.clusterId())
-            .addRequests(request.setId(1).setTimeoutMillis(TIMEOUT_MILLIS))
-            .build());
+        RequestBatch.newBuilder().addRequests(request.setId(1)).build());
     return answer;
   }
 
@@ -166,7 +215,7 @@ final class LineProtocol {
 
   private Map<String, ?> failed(Reply reply) {
     return reply.getError() == ErrorCode.ERROR_CODE_NOT_LEADER
-        ? notLeader(config.known(reply.getLeader().getNode()).orElse(null))
+        ? notLeader(layout.get().config().known(reply.getLeader().getNode()).orElse(null))
         : error(
             reply.getError().name().replace("ERROR_CODE_", ""),
             reply.getMessage(),

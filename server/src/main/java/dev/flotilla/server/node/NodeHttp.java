@@ -4,11 +4,6 @@ import static dev.flotilla.server.node.HttpPort.Response.json;
 import static dev.flotilla.server.node.HttpPort.Response.text;
 
 import dev.flotilla.balancer.http.SiteCheck;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.HostPort;
-import dev.flotilla.server.node.HttpPort.Request;
-import dev.flotilla.server.node.HttpPort.Response;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -17,6 +12,12 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.layout.CurrentLayout;
+import dev.flotilla.server.node.HttpPort.Request;
+import dev.flotilla.server.node.HttpPort.Response;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -51,7 +52,8 @@ public final class NodeHttp implements AutoCloseable {
 
   private final HttpPort server;
   private final NodeHandler node;
-  private final StatusJson documents;
+  private final Supplier<CurrentLayout> layout;
+  private final ClusterConfig.Node self;
   private final Map<String, Route> reads;
   private final Map<String, Route> writes;
 
@@ -68,7 +70,7 @@ public final class NodeHttp implements AutoCloseable {
    * @param credentials for TLS; null = plain text
    */
   public NodeHttp(
-      ClusterConfig config,
+      Supplier<CurrentLayout> layout,
       ClusterConfig.Node self,
       NodeHandler node,
       Supplier<String> meters,
@@ -76,21 +78,23 @@ public final class NodeHttp implements AutoCloseable {
       @Nullable Credentials credentials)
       throws IOException {
     this.node = node;
-    this.documents = new StatusJson(config, self);
+    this.layout = layout;
+    this.self = self;
+    ClusterConfig config = layout.get().config().with(self);
     this.reads =
         Map.of(
             "/livez", _ -> text(200, "ok"),
             "/readyz", _ -> ready(status(false)),
             "/raft/status", this::raftStatus,
-            "/status", _ -> json(200, documents.status(status(false))),
-            "/cluster", _ -> json(200, documents.cluster(status(false))),
+            "/status", _ -> json(200, documents().status(status(false))),
+            "/cluster", _ -> json(200, documents().cluster(status(false))),
             "/metrics", _ -> metrics(StatusMeters.scrape(status(false)) + meters.get()));
     this.writes =
         chaos == null
             ? Map.of("/step-down", this::stepDown)
             : Map.of(
                 "/step-down", this::stepDown,
-                "/chaos/partition", request -> cut(config, chaos, request.query()),
+                "/chaos/partition", request -> cut(layout.get().config(), chaos, request.query()),
                 "/chaos/heal", _ -> heal(chaos));
     HostPort listen = self.http().listen();
     try {
@@ -100,13 +104,17 @@ public final class NodeHttp implements AutoCloseable {
               new InetSocketAddress(listen.host(), listen.port()),
               REQUEST_TIMEOUT,
               this::handle,
-              new LineProtocol(config, self, node),
+              new LineProtocol(layout, self, node),
               new NodeHttpAccess(config, credentials),
               new SiteCheck(config.hostNames()));
     } catch (IOException e) {
       throw new IOException(
           self.name() + " cannot serve HTTP on " + listen + ": " + e.getMessage(), e);
     }
+  }
+
+  private StatusJson documents() {
+    return new StatusJson(layout.get().config(), self);
   }
 
   public int port() {
@@ -195,14 +203,17 @@ public final class NodeHttp implements AutoCloseable {
   private Response raftStatus(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
     boolean withHash = request.query().contains("hash=true");
-    return json(200, documents.raftStatus(status(withHash), withHash));
+    return json(200, documents().raftStatus(status(withHash), withHash));
   }
 
   /**
    * Ready means that every replica runs, knows a leader, has a vote and serves keys. If a learner
    * counted as ready, a rolling restart would stop the next node too early and lose the quorum.
    */
-  private static Response ready(NodeStatus status) {
+  private Response ready(NodeStatus status) {
+    if (status.getReplicasCount() == 0 && !isRegistered()) {
+      return text(503, "has no replica and is not registered in the cluster");
+    }
     for (ReplicaStatus replica : status.getReplicasList()) {
       String reason = whyNotReady(replica);
       if (!reason.isEmpty()) {
@@ -210,6 +221,11 @@ public final class NodeHttp implements AutoCloseable {
       }
     }
     return text(200, "ok");
+  }
+
+  private boolean isRegistered() {
+    return layout.get().message().getNodesList().stream()
+        .anyMatch(known -> known.getId() == self.id() && !known.getRemoved());
   }
 
   private static String whyNotReady(ReplicaStatus replica) {
@@ -238,7 +254,7 @@ public final class NodeHttp implements AutoCloseable {
     }
     boolean done =
         reply.getTransfersList().stream().allMatch(TransferLeadershipReply.Transfer::getDone);
-    return json(done ? 200 : 503, documents.transfers(reply));
+    return json(done ? 200 : 503, documents().transfers(reply));
   }
 
   private NodeStatus status(boolean withHash)

@@ -1,17 +1,19 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.net.Network;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.transport.NodeServer;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.CurrentLayout;
 import java.io.File;
 import java.util.Locale;
+import java.util.function.Supplier;
 
 /** The metrics of a node that are not in its status: counters and timers, read at each scrape. */
 record NodeMeters(
-    ClusterConfig config,
+    Supplier<CurrentLayout> layout,
     ClusterConfig.Node self,
     NodeMetrics metrics,
     StateMachines machines,
@@ -24,6 +26,7 @@ record NodeMeters(
     node(page, metrics);
     connections(page);
     security.bindTo(page.registry());
+    ClusterConfig config = layout.get().config();
     metrics.groups().forEach((id, of) -> group(page.with("group", config.groupName(id)), id, of));
     return page.text() + ProcessMeters.scrape();
   }

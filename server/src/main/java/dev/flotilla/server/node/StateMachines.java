@@ -7,14 +7,13 @@ import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.Tuning;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.server.config.ClusterConfig;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -29,31 +28,33 @@ final class StateMachines {
       MvccSettings.of(
           Settings.newBuilder().setKeepRevisions(10_000).setMaxOperations(10_000).build());
 
-  private final SlotTable slots;
-  private final KvSettings settings;
+  private final int node;
   private final NodeResources shared;
   private final NioDisk disk;
 
   /** The current state machine of each group. Opening one again replaces it. */
   private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
 
-  StateMachines(ClusterConfig config, NodeResources shared, NioDisk disk) {
-    this.slots = RingSlots.genesis(config);
-    this.settings = settings(config.tuning());
+  StateMachines(int node, NodeResources shared, NioDisk disk) {
+    this.node = node;
     this.shared = shared;
     this.disk = disk;
   }
 
-  ReplicaSpec.StateMachineFactory of(ClusterConfig.Group group) {
+  /**
+   * @param slots with the settings, what a group of the kind {@code kv} starts with if it has no
+   *     history yet. A group that is added later has no slots in it
+   */
+  ReplicaSpec.StateMachineFactory of(
+      ClusterConfig.Group group, SlotTable slots, KvSettings settings) {
     return directory -> {
       StateMachine machine =
           switch (group.kind()) {
-            // A new group starts with the slots that the hash ring gives it.
             case KV ->
                 new KvStateMachine(
                     engine(group, directory, KvStateMachine.SCANNED_PREFIX),
-                    new KvOptions(slots.epoch(), slots.ranges(group.id()), settings),
-                    shared.cacheBytes(group));
+                    new KvOptions(slots.epochOf(group.id()), slots.ranges(group.id()), settings),
+                    shared.caches().take(node, group));
             case MVCC ->
                 new MvccStateMachine(
                     engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
@@ -68,7 +69,7 @@ final class StateMachines {
     return new WriteBackEngine(
         new RocksDbEngine(disk.root(), directory, shared.engines()),
         shared.flushes(),
-        shared.cacheBytes(group),
+        shared.caches().take(node, group),
         scannedPrefix);
   }
 
@@ -77,17 +78,9 @@ final class StateMachines {
     return open.get(group);
   }
 
-  /**
-   * The state machine's size limits, fixed at bootstrap. A configured limit below the default is
-   * enforced only by the balancer, so that it can be raised later.
-   */
-  private static KvSettings settings(Tuning tuning) {
-    KvSettings base = KvSettings.DEFAULT;
-    return new KvSettings(
-        Math.max(base.maxKeyBytes(), (int) tuning.limits().keyBytes()),
-        Math.max(base.maxValueBytes(), (int) tuning.limits().valueBytes()),
-        base.sessionWindow(),
-        base.sessionTtlMillis(),
-        base.sessionRetiredMillis());
+  /** The group's replica is deleted. */
+  void forget(int group) {
+    open.remove(group);
+    shared.caches().release(node, group);
   }
 }

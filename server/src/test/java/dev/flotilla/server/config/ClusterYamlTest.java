@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.server.ServerException.Reason;
-import dev.flotilla.server.node.RingSlots;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
+import dev.flotilla.server.ServerException.Reason;
+import dev.flotilla.server.layout.FileLayout;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -312,7 +312,7 @@ class ClusterYamlTest {
     assertThat(config.groups())
         .containsExactly(
             G1, new ClusterConfig.Group(9, "etcd", GroupKind.MVCC, 0, List.of(2)), META);
-    assertThat(RingSlots.genesis(config).slotCount(9)).isZero();
+    assertThat(FileLayout.of(config).slots().slotCount(9)).isZero();
     String written = ClusterYaml.write(config);
     assertThat(read(written)).isEqualTo(config);
     assertThat(written).containsOnlyOnce("weight: ");

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.testing.Fuzzer;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -19,7 +20,8 @@ import org.junit.jupiter.api.Test;
 class LineFuzzTest {
   private final NodeHttpTest.FakeNode node = new NodeHttpTest.FakeNode();
   private final ClusterConfig config = new LocalLayout(8080, 1, 3).config("c", Path.of("/unused"));
-  private final LineProtocol commands = new LineProtocol(config, config.node(1), node);
+  private final CurrentLayout layout = CurrentLayout.of(config);
+  private final LineProtocol commands = new LineProtocol(() -> layout, config.node(1), node);
   private int decisions;
 
   private final FirstLine.Listener listener =

@@ -3,9 +3,6 @@ package dev.flotilla.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.testing.FreePorts;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
@@ -19,6 +16,10 @@ import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.MemberChangeListener;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.layout.CurrentLayout;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -52,7 +53,8 @@ class NodeHttpTest {
   @BeforeEach
   void start() throws IOException {
     ClusterConfig config = new LocalLayout(FreePorts.base(), 1, 3).config("c", Path.of("/unused"));
-    server = new NodeHttp(config, config.node(1), node, () -> METERS, null, null);
+    CurrentLayout layout = CurrentLayout.of(config);
+    server = new NodeHttp(() -> layout, config.node(1), node, () -> METERS, null, null);
   }
 
   @AfterEach

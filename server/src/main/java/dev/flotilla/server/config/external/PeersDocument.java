@@ -88,7 +88,8 @@ public record PeersDocument(
                     Endpoint.of(peer.grpcAddress()),
                     Endpoint.of(peer.address),
                     null,
-                    List.of()))
+                    List.of(),
+                    null))
             .toList();
     return new ClusterDocument(
         cluster,

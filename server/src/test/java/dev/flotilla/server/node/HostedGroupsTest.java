@@ -10,11 +10,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class NodeInstanceTest {
+class HostedGroupsTest {
   @TempDir Path temp;
 
   private static List<String> hostedBy(ClusterConfig config, int node) {
-    return NodeInstance.hostedBy(config, config.node(node)).stream()
+    return HostedGroups.hostedBy(config, config.node(node)).stream()
         .map(ClusterConfig.Group::name)
         .toList();
   }
@@ -36,14 +36,14 @@ class NodeInstanceTest {
   void aFounderWithoutDataHasLostItUnlessItsGroupIsNew() throws Exception {
     ClusterConfig begins = new LocalLayout(8_080, 2, 1).config("c", temp);
     ClusterConfig config = begins.withBootstrap(false).with(begins.node(1).joining(List.of(2)));
-    assertThat(NodeInstance.lostBy(begins, begins.node(1))).isEmpty();
-    assertThat(NodeInstance.lostBy(config, config.node(1)))
+    assertThat(HostedGroups.lostBy(begins, begins.node(1))).isEmpty();
+    assertThat(HostedGroups.lostBy(config, config.node(1)))
         .extracting(ClusterConfig.Group::name)
         .containsExactly("g1", "etcd", "meta");
 
     Files.createDirectories(config.node(1).directory().resolve("groups/g1"));
     Files.createDirectories(config.node(1).directory().resolve("groups/g1001"));
     Files.createDirectories(config.node(1).directory().resolve("groups/g1002"));
-    assertThat(NodeInstance.lostBy(config, config.node(1))).isEmpty();
+    assertThat(HostedGroups.lostBy(config, config.node(1))).isEmpty();
   }
 }

@@ -1,0 +1,101 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.client.discovery.LayoutSources;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.level.Levels;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Asks nodes for their layout, one at a time, and passes it to a router. Following {@code meta} is
+ * not enough: it may be down, or have moved to other nodes than the router knows.
+ */
+public final class LayoutRefresh implements AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+  private static final long FIRST_PAUSE_NANOS = 500_000_000L;
+  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+
+  private final Router router;
+  private final List<String> seeds;
+  private final Network network;
+  private final RouterEnvironment environment;
+
+  // Only one question is open at a time, and only its callback uses these.
+  private int asked;
+  private long pauseNanos = FIRST_PAUSE_NANOS;
+  private volatile boolean closed;
+
+  /**
+   * @param seeds gRPC addresses of nodes to ask besides the members that the router knows
+   */
+  public LayoutRefresh(
+      Router router, Collection<String> seeds, Network network, RouterEnvironment environment) {
+    this.router = router;
+    this.seeds = List.copyOf(seeds);
+    this.network = network;
+    this.environment = environment;
+    // Usually meta answers before the first question.
+    environment.timer().after(pauseNanos, this::ask);
+  }
+
+  private void ask() {
+    if (closed) {
+      return;
+    }
+    List<String> addresses =
+        Stream.concat(
+                seeds.stream(),
+                router.layout().groups().stream()
+                    .flatMap(group -> group.members().stream())
+                    .map(GroupView.Member::address))
+            .filter(address -> !address.isEmpty())
+            .distinct()
+            .toList();
+    String address = addresses.get(Math.floorMod(asked++, addresses.size()));
+    var _ =
+        CompletableFuture.completedFuture(address)
+            .thenCompose(node -> layoutOf(node, network, TIMEOUT))
+            .thenAccept(this::learn)
+            .whenComplete((_, _) -> environment.timer().after(pauseNanos, this::ask));
+  }
+
+  /** Asks one node; fails with a {@code DiscoveryException}. */
+  public static CompletableFuture<ClusterLayout> layoutOf(
+      String address, Network network, Duration timeout) {
+    try (LayoutSources sources = new LayoutSources(List.of(address), network, null)) {
+      return sources.all().getFirst().ask(timeout);
+    }
+  }
+
+  private void learn(ClusterLayout answer) {
+    if (answer.getClusterId().equals(router.layout().clusterId())) {
+      teach(router, answer);
+      boolean everyNodeWasAsked = asked >= seeds.size();
+      if (everyNodeWasAsked || router.layout().level() >= Levels.V0_2) {
+        pauseNanos = MAX_PAUSE_NANOS;
+      }
+    }
+  }
+
+  /** Passes a layout of unknown age to a router, which keeps whatever it knows better. */
+  public static void teach(Router router, ClusterLayout layout) {
+    Layout known = router.layout();
+    if (layout.getEpoch() > known.slots().epoch() || layout.getLevel().getLevel() > known.level()) {
+      router.learn(Layout.of(layout));
+    }
+    layout.getGroupsList().forEach(group -> router.learn(group.getId(), group.getMembers()));
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,82 @@
+package dev.flotilla.server.layout;
+
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.control.state.Genesis;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Tuning;
+import java.util.List;
+
+/**
+ * The cluster as its file founds it. This is the only place that computes slots from the file, so
+ * the placement on the hash ring is a fixed format.
+ */
+public final class FileLayout {
+  private static final long FIRST_EPOCH = 1;
+
+  private FileLayout() {}
+
+  /** The layout with which a process starts when it knows nothing of {@code meta}. */
+  public static Layout of(ClusterConfig config) {
+    return new Layout(
+        config.clusterId(),
+        Ring.table(ring(config), FIRST_EPOCH),
+        config.groups().stream()
+            .map(group ->
+                new GroupView(
+                    group.id(),
+                    group.name(),
+                    group.kind(),
+                    config.hostsOf(group).stream()
+                        .map(node -> new GroupView.Member(node.id(), node.grpcAddress()))
+                        .toList()))
+            .toList());
+  }
+
+  /** The first records of {@code meta}. */
+  public static Genesis genesis(ClusterConfig config) {
+    return new Genesis(
+        of(config),
+        ring(config),
+        settings(config.tuning()),
+        config.nodes().stream().map(FileLayout::spec).toList());
+  }
+
+  private static List<RingGroup> ring(ClusterConfig config) {
+    return config.groups(GroupKind.KV).stream()
+        .map(group -> new RingGroup(group.id(), group.name(), group.weight()))
+        .toList();
+  }
+
+  /** A node's record, without the incarnation of its folder. */
+  public static NodeSpec spec(ClusterConfig.Node node) {
+    return NodeSpec.newBuilder()
+        .setId(node.id())
+        .setName(node.name())
+        .setAddress(node.grpcAddress())
+        .setHttpAddress(node.http().advertise().toString())
+        .setZone(node.zone())
+        .build();
+  }
+
+  /**
+   * The state machines' size limits, fixed at the founding. A configured limit below the default is
+   * enforced only by the balancer, so that it can be raised later.
+   */
+  public static Settings settings(Tuning tuning) {
+    KvSettings base = KvSettings.DEFAULT;
+    return new KvSettings(
+            Math.max(base.maxKeyBytes(), (int) tuning.limits().keyBytes()),
+            Math.max(base.maxValueBytes(), (int) tuning.limits().valueBytes()),
+            base.sessionWindow(),
+            base.sessionTtlMillis(),
+            base.sessionRetiredMillis())
+        .toProto();
+  }
+}

@@ -1,0 +1,93 @@
+package dev.flotilla.server.layout;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.ReplicaMove;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.raft.transport.CallRules;
+import dev.flotilla.range.KeyInterval;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules for calls to a node that follow from {@code meta}.
+ *
+ * @param meta the id of that group
+ * @param state the newest that the node knows
+ */
+public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implements CallRules {
+  private static final KeyInterval LAYOUT_KEYS =
+      KeyInterval.ofPrefix(ByteString.copyFromUtf8(StateKeys.PREFIX));
+
+  /** Clients read this absent key to wait for the next revision. */
+  private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
+
+  @Override
+  public @Nullable String refusal(Request request, int level, boolean privileged) {
+    if (level < Levels.V0_2 && state.get().filter(ClusterState::movesAllowed).isPresent()) {
+      return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
+          + " follow: update the jar to 0.2.0 or later";
+    }
+    if (privileged
+        || request.getGroup() != meta
+        || (request.hasQuery() && readsLayoutOnly(request.getQuery()))) {
+      return null;
+    }
+    return "the group meta is for nodes, balancers and operators; others may read its layout only";
+  }
+
+  /** The group meta also holds the hashes of passwords and tokens. */
+  private static boolean readsLayoutOnly(ByteString bytes) {
+    Query query;
+    try {
+      query = Query.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      return false;
+    }
+    return switch (query.getOpCase()) {
+      case RANGE -> isLayout(query.getRange().getKey(), query.getRange().getRangeEnd());
+      case EVENTS -> isLayout(query.getEvents().getKey(), query.getEvents().getRangeEnd());
+      case STATE, OP_NOT_SET -> true;
+      default -> false;
+    };
+  }
+
+  private static boolean isLayout(ByteString key, ByteString rangeEnd) {
+    KeyInterval keys = KeyInterval.of(key, rangeEnd);
+    return LAYOUT_KEYS.covers(keys) || keys.equals(NO_KEY);
+  }
+
+  @Override
+  public boolean hasOrders() {
+    return state.get().stream()
+        .flatMap(known -> known.specs().values().stream())
+        .anyMatch(GroupSpec::hasReplicaMove);
+  }
+
+  /** A change that concerns only the two nodes of the group's replica move. */
+  @Override
+  public boolean isOrdered(ChangeMembersRequest change) {
+    GroupSpec spec = state.get().map(known -> known.specs().get(change.getGroup())).orElse(null);
+    if (spec == null || !spec.hasReplicaMove()) {
+      return false;
+    }
+    ReplicaMove move = spec.getReplicaMove();
+    return switch (change.getChangeCase()) {
+      case REPLACE ->
+          change.getReplace().getNode() == move.getFrom()
+              && change.getReplace().getReplacement().getNode() == move.getTo();
+      case REMOVE ->
+          change.getRemove().getNode() == move.getTo()
+              || change.getRemove().getNode() == move.getFrom();
+      case ADD -> change.getAdd().getNode() == move.getTo();
+      case CHANGE_NOT_SET -> false;
+    };
+  }
+}

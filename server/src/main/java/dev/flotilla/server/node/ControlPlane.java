@@ -1,0 +1,288 @@
+package dev.flotilla.server.node;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.client.connection.GrpcConnections;
+import dev.flotilla.client.connection.NodeClient;
+import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.control.NodeCalls;
+import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.cluster.AdminNodeCalls;
+import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.control.cluster.LayoutRefresh;
+import dev.flotilla.control.driver.Driver;
+import dev.flotilla.control.driver.NodeAgent;
+import dev.flotilla.control.driver.ReplicaPlan;
+import dev.flotilla.control.move.MoveOptions;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.admin.v1.NodeEvent;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.raft.RaftNode;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.CurrentLayout;
+import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.server.layout.LayoutFollower;
+import dev.flotilla.server.upgrade.NodeFolder;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects a node to {@code meta}: it follows the cluster's state, and gives the {@link NodeAgent}
+ * and the {@link Driver} their connections and their one thread.
+ */
+final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
+  private static final long ANSWER_SECONDS = 5;
+
+  private final ClusterConfig file;
+  private final RaftNode node;
+  private final HostedGroups groups;
+  private final LayoutFollower known;
+  private final Network network;
+  private final CleanupStack resources = new CleanupStack();
+  private final Executor serial;
+  private final RouterEnvironment environment;
+  private final Router router;
+  private final StateStore store;
+  private final NodeCalls nodes;
+  private final NodeAgent agent;
+  private final Registration registration;
+  private final AtomicBoolean wakeIsDue = new AtomicBoolean();
+  private final CompletableFuture<Dismissal> dismissed = new CompletableFuture<>();
+
+  // Used by the serial thread only.
+  private Map<Integer, String> addresses = Map.of();
+
+  /** For the driver. Most nodes never lead {@code meta}, so it is made on demand. */
+  private @Nullable Router ownRouter;
+
+  private @Nullable GrpcConnections ownConnections;
+
+  ControlPlane(
+      ClusterConfig file,
+      ClusterConfig.Node self,
+      NodeFolder folder,
+      RaftNode node,
+      HostedGroups groups,
+      LayoutFollower known,
+      Network network) {
+    this.file = file;
+    this.node = node;
+    this.groups = groups;
+    this.known = known;
+    this.network = network;
+    ThreadTimer timer = resources.add(new ThreadTimer("meta-timer"));
+    environment = new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
+    GrpcConnections connections =
+        resources.add(connections(NodeClient.Options.of(file.clusterId())));
+    router = router(connections);
+    MetaStore meta = MetaStore.of(router.groups(), router, environment).orElseThrow();
+    store = StateStore.in(meta);
+    nodes = new AdminNodeCalls(resources.add(new GrpcClusterAdmin(network)));
+    serial = serialThread(self.name());
+    agent = new NodeAgent(this, metaId(), Set.copyOf(self.joins()), store, environment, serial);
+    NodeSpec record =
+        FileLayout.spec(self).toBuilder().setIncarnation(folder.incarnation()).build();
+    registration = new Registration(record, store, nodes, timer, serial, dismissed);
+    known.state().ifPresent(state -> serial.execute(() -> connect(state)));
+    resources.add(
+        meta.follow(
+            StateKeys.PREFIX,
+            known.follow(
+                store,
+                state -> {
+                  folder.follow(state.level());
+                  serial.execute(() -> update(state));
+                })));
+    resources.add(new LayoutRefresh(router, file.grpcAddresses().values(), network, environment));
+  }
+
+  /** Its queue is short: each task completes a call or a timer that the thread itself started. */
+  private Executor serialThread(String name) {
+    ThreadPoolExecutor thread =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform()
+                .daemon()
+                .name(name + "-control")
+                .uncaughtExceptionHandler(
+                    (_, e) -> LOG.error("event=control-failed node={}", name, e))
+                .factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+    resources.add(thread::shutdown);
+    return thread;
+  }
+
+  private int metaId() {
+    return known.current().config().meta().id();
+  }
+
+  private GrpcConnections connections(NodeClient.Options options) {
+    return new GrpcConnections(Map.of(), options, network);
+  }
+
+  private Router router(GrpcConnections connections) {
+    Router made =
+        new Router(
+            known.current().layout(),
+            connections,
+            environment,
+            RouterOptions.defaults(),
+            RouterEvents.NONE);
+    teach(made);
+    return made;
+  }
+
+  private void teach(Router learner) {
+    CurrentLayout current = known.current();
+    learner.learn(current.layout());
+    LayoutRefresh.teach(learner, current.message());
+  }
+
+  private void update(ClusterState state) {
+    for (Router each : ownRouter == null ? List.of(router) : List.of(router, ownRouter)) {
+      if (!state.addresses().equals(addresses)) {
+        // Otherwise a router keeps the addresses with which it has started.
+        each.rediscovered(known.current().layout());
+      }
+      teach(each);
+    }
+    connect(state);
+    agent.update(state);
+    registration.update(state);
+  }
+
+  private void connect(ClusterState state) {
+    if (!state.addresses().equals(addresses)) {
+      addresses = state.addresses();
+      node.setRegisteredAddresses(addresses);
+    }
+  }
+
+  /** Completes when the node must stop. */
+  CompletableFuture<Dismissal> dismissed() {
+    return dismissed;
+  }
+
+  @Override
+  public void accept(NodeEvent event) {
+    if (NodeAgent.isWokenBy(event) && wakeIsDue.compareAndSet(false, true)) {
+      serial.execute(() -> {
+        wakeIsDue.set(false);
+        agent.wake();
+      });
+    }
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> status() {
+    return node.handler().status(false).orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public Set<Integer> storedGroups() {
+    return node.storedGroups();
+  }
+
+  @Override
+  public CompletableFuture<?> open(ReplicaPlan.Open replica, ClusterState state) {
+    return node.openReplica(groups.of(replica, state));
+  }
+
+  @Override
+  public CompletableFuture<?> delete(ReplicaPlan.Delete replica) {
+    return node.deleteReplica(replica.group(), replica.incarnation())
+        .thenAccept(deleted -> {
+          if (deleted) {
+            groups.deleted(replica.group());
+          }
+        });
+  }
+
+  /** If {@code meta} has lost its data, the node's last state is nearer the truth than the file. */
+  @Override
+  public CompletableFuture<?> found() {
+    MetaTransaction first =
+        known.state().map(ControlPlane::restore).orElseGet(() -> FileLayout.genesis(file).found());
+    return node.propose(
+            metaId(), Command.newBuilder().setTxn(first.toProto()).build().toByteArray())
+        .thenAccept(ControlPlane::checkFounded);
+  }
+
+  private static MetaTransaction restore(ClusterState state) {
+    MetaTransaction transaction = new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
+    state.copy().entries().forEach((key, entry) -> transaction.put(key, entry.value()));
+    return transaction;
+  }
+
+  private static void checkFounded(byte[] answer) {
+    CommandResult result;
+    try {
+      result = CommandResult.parseFrom(answer);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the answer of meta cannot be read", e);
+    }
+    if (result.getStatus() != Status.STATUS_OK) {
+      throw new IllegalStateException("the layout was refused: " + result.getMessage());
+    }
+    if (result.getTxn().getSucceeded()) {
+      LOG.info("event=layout-written");
+    }
+  }
+
+  @Override
+  public Driver newDriver() {
+    if (ownRouter == null) {
+      GrpcConnections connections =
+          connections(NodeClient.Options.of(file.clusterId()).forControl());
+      ownConnections = connections;
+      ownRouter = router(connections);
+    }
+    return new Driver(
+        store,
+        new RouterGroupCalls(ownRouter),
+        nodes,
+        environment,
+        serial,
+        new MoveOptions(System::currentTimeMillis));
+  }
+
+  @Override
+  public void close() {
+    serial.execute(() -> {
+      agent.close();
+      if (ownConnections != null) {
+        ownConnections.close();
+      }
+    });
+    resources.close();
+  }
+}

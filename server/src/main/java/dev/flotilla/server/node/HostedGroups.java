@@ -1,0 +1,141 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.driver.ReplicaPlan;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.CurrentLayout;
+import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.server.layout.LayoutFollower;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Which replicas a node opens when it starts, and how it opens each. */
+public final class HostedGroups {
+  private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
+
+  private final ClusterConfig file;
+  private final ClusterConfig.Node self;
+  private final long incarnation;
+  private final StateMachines machines;
+
+  /**
+   * @param incarnation of the node's folder
+   */
+  HostedGroups(
+      ClusterConfig file, ClusterConfig.Node self, long incarnation, StateMachines machines) {
+    this.file = file;
+    this.self = self;
+    this.incarnation = incarnation;
+    this.machines = machines;
+  }
+
+  /**
+   * The groups that the layout assigns to the node, and those that it has data of. A member stays
+   * in its group even if {@code --join} is missing at a restart.
+   */
+  static List<ClusterConfig.Group> hostedBy(ClusterConfig config, ClusterConfig.Node self) {
+    List<ClusterConfig.Group> named = config.groupsOf(self);
+    return config.groups().stream()
+        .filter(group -> named.contains(group) || hasData(group, self))
+        .toList();
+  }
+
+  /**
+   * The bootstrapped groups in which the node is a member but has no data. The node waits for the
+   * other members to send the data.
+   */
+  public static List<ClusterConfig.Group> lostBy(ClusterConfig config, ClusterConfig.Node self) {
+    return config.groups().stream()
+        .filter(group -> !config.bootstrap() && group.nodes().contains(self.id()))
+        .filter(group -> !hasData(group, self))
+        .toList();
+  }
+
+  private static boolean hasData(ClusterConfig.Group group, ClusterConfig.Node self) {
+    return Files.isDirectory(self.directory().resolve("groups/g" + group.id()));
+  }
+
+  List<ReplicaSpec> atStart(LayoutFollower known) {
+    CurrentLayout current = known.current();
+    for (ClusterConfig.Group group : file.groupsOf(self)) {
+      if (current.layout().group(group.id()).isEmpty()) {
+        LOG.warn(
+            "event=group-ignored node={} group={} why=\"the cluster has no such group; its file only"
+                + " founds it, and flotilla groups add adds one\"",
+            self.name(),
+            group.name());
+      }
+    }
+    Optional<ClusterState> state = known.state().filter(found -> found.level() >= Levels.V0_2);
+    List<ReplicaSpec> replicas = new ArrayList<>();
+    for (ClusterConfig.Group group : hostedBy(current.config(), self)) {
+      GroupSpec spec = state.map(found -> found.specs().get(group.id())).orElse(null);
+      if (spec != null && spec.getFoundersCount() > 0) {
+        replicas.add(of(ReplicaPlan.opening(spec, self.id(), incarnation), state.orElseThrow()));
+      } else {
+        Settings settings =
+            state.map(ClusterState::settings).orElseGet(() -> FileLayout.settings(file.tuning()));
+        replicas.add(
+            spec(
+                group,
+                foundersInFile(group.id()),
+                file.bootstrap(),
+                current.layout().slots(),
+                settings));
+      }
+    }
+    return replicas;
+  }
+
+  ReplicaSpec of(ReplicaPlan.Open replica, ClusterState state) {
+    GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(replica.kind()).build()).kind();
+    return spec(
+        new ClusterConfig.Group(replica.group(), replica.name(), kind, 0, replica.founders()),
+        replica.founders(),
+        replica.isNew(),
+        state.slots(),
+        state.settings());
+  }
+
+  /** Empty for a node that joins later: it learns the members from the group. */
+  private List<Integer> foundersInFile(int id) {
+    return file.groups().stream()
+        .filter(group -> group.id() == id && group.nodes().contains(self.id()))
+        .flatMap(group -> group.nodes().stream())
+        .toList();
+  }
+
+  private ReplicaSpec spec(
+      ClusterConfig.Group group,
+      List<Integer> founders,
+      boolean isNew,
+      SlotTable slots,
+      Settings settings) {
+    return new ReplicaSpec(
+        group.id(),
+        group.name(),
+        Membership.ofVoters(new TreeSet<>(founders)),
+        isNew,
+        file.tuning().maxCommandBytes(group.kind()),
+        machines.of(group, slots, KvSettings.of(settings)));
+  }
+
+  void deleted(int group) {
+    machines.forget(group);
+  }
+}
