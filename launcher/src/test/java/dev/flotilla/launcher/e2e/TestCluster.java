@@ -229,6 +229,12 @@ final class TestCluster implements AutoCloseable {
     killed.forEach(process -> process.onExit().join());
   }
 
+  /** {@code kill -9} of every process, so that the cluster can be started again. */
+  void killSupervisorAndAll() {
+    killAll();
+    killSupervisor();
+  }
+
   /** {@code kill -9} of the supervisor alone. */
   void killSupervisor() {
     launcher.destroyForcibly().onExit().join();
@@ -287,6 +293,11 @@ final class TestCluster implements AutoCloseable {
 
   /** {@code flotilla node NAME --join GROUP}, as a person would add a node to this cluster. */
   void join(String name, String group) throws IOException {
+    startNew(name, "--join", group);
+  }
+
+  /** {@code flotilla node NAME}, for a node that this cluster does not have yet. */
+  void startNew(String name, String option, String value) throws IOException {
     Files.createDirectories(directory.resolve("logs"));
     startedByHand.add(
         process(
@@ -294,8 +305,8 @@ final class TestCluster implements AutoCloseable {
                     script.toString(),
                     "node",
                     name,
-                    "--join",
-                    group,
+                    option,
+                    value,
                     "--data-dir",
                     directory.toString()),
                 directory.resolve("logs").resolve(name + ".by-hand.out"))

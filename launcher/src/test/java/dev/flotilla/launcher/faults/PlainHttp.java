@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * HTTP/1.1 over one kept connection. Sends every request exactly once: a client library that tries
  * again by itself would do things twice that nobody recorded.
  */
-final class PlainHttp implements AutoCloseable {
+public final class PlainHttp implements AutoCloseable {
   private static final int MAX_LINE_BYTES = 16 << 10;
   private static final int MAX_BODY_BYTES = 8 << 20;
   private static final int CONNECT_MILLIS = 2_000;
@@ -31,7 +31,7 @@ final class PlainHttp implements AutoCloseable {
   /**
    * @param address host:port
    */
-  PlainHttp(String address) {
+  public PlainHttp(String address) {
     int colon = address.lastIndexOf(':');
     server =
         new InetSocketAddress(
@@ -41,14 +41,14 @@ final class PlainHttp implements AutoCloseable {
   /**
    * @param headers by name in lower case
    */
-  record Answer(int status, Map<String, String> headers, String body) {
-    String header(String name) {
+  public record Answer(int status, Map<String, String> headers, String body) {
+    public String header(String name) {
       return headers.getOrDefault(name, "");
     }
   }
 
   /** Throws whenever the answer did not come whole; the request may then have been carried out. */
-  Answer send(
+  public Answer send(
       String method, String path, Map<String, String> headers, byte[] body, int timeoutMillis)
       throws IOException {
     StringBuilder head = new StringBuilder(256);

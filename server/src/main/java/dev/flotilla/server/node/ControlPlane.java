@@ -1,5 +1,7 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.control.GroupCalls;
+import java.util.function.UnaryOperator;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
@@ -63,6 +65,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final HostedGroups groups;
   private final LayoutFollower known;
   private final Network network;
+  private final UnaryOperator<GroupCalls> faults;
   private final CleanupStack resources = new CleanupStack();
   private final Executor serial;
   private final RouterEnvironment environment;
@@ -89,7 +92,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       RaftNode node,
       HostedGroups groups,
       LayoutFollower known,
-      Network network) {
+      Network network,
+      UnaryOperator<GroupCalls> faults) {
+    this.faults = faults;
     this.file = file;
     this.node = node;
     this.groups = groups;
@@ -268,7 +273,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     }
     return new Driver(
         store,
-        new RouterGroupCalls(ownRouter),
+        faults.apply(new RouterGroupCalls(ownRouter)),
         nodes,
         environment,
         serial,

@@ -66,15 +66,15 @@ public final class NodeHttp implements AutoCloseable {
    * Binds the node's HTTP address and serves.
    *
    * @param meters the node's counters and timers in Prometheus' text format
-   * @param chaos the transport that requests may cut off; null = no fault injection
+   * @param chaos null = no fault injection
    * @param credentials for TLS; null = plain text
    */
-  public NodeHttp(
+  NodeHttp(
       Supplier<CurrentLayout> layout,
       ClusterConfig.Node self,
       NodeHandler node,
       Supplier<String> meters,
-      @Nullable CuttableTransport chaos,
+      @Nullable NodeChaos chaos,
       @Nullable Credentials credentials)
       throws IOException {
     this.node = node;
@@ -93,9 +93,14 @@ public final class NodeHttp implements AutoCloseable {
         chaos == null
             ? Map.of("/step-down", this::stepDown)
             : Map.of(
-                "/step-down", this::stepDown,
-                "/chaos/partition", request -> cut(layout.get().config(), chaos, request.query()),
-                "/chaos/heal", _ -> heal(chaos));
+                "/step-down",
+                this::stepDown,
+                "/chaos/partition",
+                request -> cut(layout.get().config(), chaos.transport(), request.query()),
+                "/chaos/hold-move",
+                request -> holdMove(chaos.moves(), request.query()),
+                "/chaos/heal",
+                _ -> heal(chaos));
     HostPort listen = self.http().listen();
     try {
       server =
@@ -194,8 +199,16 @@ public final class NodeHttp implements AutoCloseable {
     return json(200, Map.of("cutOffFrom", query));
   }
 
-  private static Response heal(CuttableTransport transport) {
-    transport.heal();
+  private static Response holdMove(MoveBreakpoint moves, String query) {
+    String step = query.replaceFirst("^step=", "");
+    return MoveBreakpoint.STEPS.contains(step)
+        ? json(200, Map.of("heldGroup", moves.holdAt(step)))
+        : problem(400, "expected step= with one of " + MoveBreakpoint.STEPS);
+  }
+
+  private static Response heal(NodeChaos chaos) {
+    chaos.transport().heal();
+    chaos.moves().release();
     LOG.warn("event=chaos-heal");
     return json(200, Map.of("cutOffFrom", "nobody"));
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import java.util.function.UnaryOperator;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -90,7 +91,8 @@ public final class NodeInstance {
       GrpcTransport transport =
           new GrpcTransport(
               self.id(), folder.incarnation(), config.clusterId(), network, folder.level());
-      CuttableTransport cuttable = chaos ? new CuttableTransport(transport) : null;
+      NodeChaos faults =
+          chaos ? new NodeChaos(new CuttableTransport(transport), new MoveBreakpoint()) : null;
       Optional<ClusterState> stored = LayoutFile.read(self.directory());
       stored.ifPresent(state -> requireNotRemoved(state, self, folder));
       layout = cleanup.add(new LayoutFollower(config, self.name(), disk, stored));
@@ -99,7 +101,7 @@ public final class NodeInstance {
       List<ReplicaSpec> replicas = groups.atStart(layout);
       NodeEnvironment env =
           new NodeEnvironment(
-              new SystemClock(), disk, cuttable == null ? transport : cuttable, random);
+              new SystemClock(), disk, faults == null ? transport : faults.transport(), random);
       try {
         node =
             cleanup.add(
@@ -125,8 +127,18 @@ public final class NodeInstance {
       http =
           cleanup.add(
               new NodeHttp(
-                  layout::current, self, node.handler(), meters::scrape, cuttable, credentials));
-      control = cleanup.add(new ControlPlane(config, self, folder, node, groups, layout, network));
+                  layout::current, self, node.handler(), meters::scrape, faults, credentials));
+      control =
+          cleanup.add(
+              new ControlPlane(
+                  config,
+                  self,
+                  folder,
+                  node,
+                  groups,
+                  layout,
+                  network,
+                  faults == null ? UnaryOperator.identity() : faults.moves()::wrap));
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, replicas));
       cleanup.forget();
