@@ -9,7 +9,10 @@ import java.util.List;
  * they replaced are deleted incrementally, a few per log entry.
  */
 final class Compaction {
-  private final MvccState state;
+  /** Leaves room for more revisions than any store makes. */
+ private static final long MAX_RAISED_REVISION = 1L << 62;
+
+private final MvccState state;
 
   Compaction(MvccState state) {
     this.state = state;
@@ -23,6 +26,15 @@ final class Compaction {
       throw new RefusedException(Status.STATUS_FUTURE_REVISION);
     }
     state.compact(revision);
+  }
+
+  /** Continues at this revision or later, without history before it. */
+  void raise(long revision) {
+    if (revision < 1 || revision > MAX_RAISED_REVISION) {
+      throw new RefusedException(Status.STATUS_INVALID, "the revision must be 1 to " + MAX_RAISED_REVISION);
+    }
+    state.raiseRevision(revision);
+    state.compact(Math.max(revision, state.compactRevision()));
   }
 
   /** Auto-compaction to {@code keepRevisions}. Runs in large steps, so few watches are affected. */
@@ -48,7 +60,8 @@ final class Compaction {
     for (Found event : events) {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
-      byte[] replaced = state.get(past);
+      if (change.delete()) { state.deferred().finish(change.key()); }
+byte[] replaced = state.get(past);
       if (replaced != null) {
         state.replace(past, replaced, null);
       }

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyScan {
   /** Size limits of a {@link Part}. */
-  private static final int PART_KEYS = 256;
+  private static final int MAX_PART_KEYS = 256;
+
+private static final int FIRST_PART_KEYS = 32;
 
   private static final int PART_BYTES = 1 << 20;
 
@@ -44,8 +46,11 @@ final class KeyScan {
       return;
     }
     KeyInterval rest = interval;
+// Parts grow, so that a visitor that stops early wastes little.
+int partKeys = FIRST_PART_KEYS;
     while (true) {
-      Part part = new Part(revision);
+      Part part = new Part(revision, partKeys);
+      partKeys = Math.min(MAX_PART_KEYS, 2 * partKeys);
       ByteString end = part.addPast(rest, part.addCurrent(rest));
       for (Map.Entry<ByteString, VersionedValue> found : part.upTo(end).entrySet()) {
         if (!visitor.visit(found.getKey(), found.getValue())) {
@@ -63,7 +68,7 @@ final class KeyScan {
     if (interval.isOneKey()) {
       // A lookup costs a fraction of a scan.
       byte[] record = state.get(MvccKeys.current(interval.start()));
-      if (record != null) {
+      if (record != null && !state.deferred().contains(interval.start())) {
         visitor.visit(interval.start(), VersionedValue.parse(record));
       }
       return;
@@ -72,18 +77,19 @@ final class KeyScan {
     state.scanArea(
         MvccKeys.current(interval.start()),
         end == null ? null : MvccKeys.current(end),
-        (key, record) ->
-            visitor.visit(MvccKeys.userKeyOfCurrent(key), VersionedValue.parse(record)));
+        (key, record) -> {
+ ByteString userKey = MvccKeys.userKeyOfCurrent(key);
+ return state.deferred().contains(userKey) || visitor.visit(userKey, VersionedValue.parse(record)); });
   }
 
   /** Some keys of a past state. */
   private final class Part {
-    private final long revision;
+    private final long revision; private final int maxKeys;
     private final NavigableMap<ByteString, VersionedValue> found = new TreeMap<>(RangeOrder.BYTES);
     private int keys;
     private int bytes;
 
-    Part(long revision) {
+    Part(long revision, int maxKeys) { this.maxKeys = maxKeys;
       this.revision = revision;
     }
 
@@ -123,7 +129,7 @@ final class KeyScan {
 
     private boolean isFull(VersionedValue value) {
       bytes += value.bytes().length;
-      return ++keys == PART_KEYS || bytes >= PART_BYTES;
+      return ++keys == maxKeys || bytes >= PART_BYTES;
     }
 
     /** Finds, for each key, the first value that was replaced after the revision. */
@@ -155,7 +161,7 @@ final class KeyScan {
           return skip();
         }
         decided = true;
-        VersionedValue value = VersionedValue.parse(record);
+        VersionedValue value = state.deferred().pastValue(key, record);
         if (value.revision() <= revision) {
           found.put(key, value);
           end = isFull(value) ? KeyInterval.after(key) : null;

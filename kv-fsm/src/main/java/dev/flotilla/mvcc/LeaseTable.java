@@ -1,5 +1,7 @@
 package dev.flotilla.mvcc;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
@@ -35,30 +37,41 @@ final class LeaseTable {
 
   private static final long MILLIS_PER_SECOND = 1_000;
 
-  /** Limit of value bytes deleted in one revision, because they are copied to the history. */
-  private static final long MAX_DELETED_BYTES = 64L << 20;
+  
 
   private static final int MAX_LISTED = 1_000;
 
   /**
    * @param indexedAtMillis time of its entry in the expiry index
    * @param over whether the lease has expired or was revoked, but still has keys to delete
+   * @param owner the user who asked for it, or empty; null if it was granted below level 3
    */
-  private record Lease(long ttlSeconds, long renewedAtMillis, long indexedAtMillis, boolean over) {
+  private record Lease(long ttlSeconds, long renewedAtMillis, long indexedAtMillis, boolean over, @Nullable String owner) {
+
     static Lease decode(byte[] record) {
       RecordReader reader = new RecordReader(record, FORMAT);
       return new Lease(
-          reader.readNumber(), reader.readNumber(), reader.readNumber(), reader.readByte() != 0);
+          reader.readNumber(), reader.readNumber(), reader.readNumber(), reader.readByte() != 0,
+          reader.atEnd() ? null : new String(reader.readBytes(), StandardCharsets.UTF_8));
     }
 
     byte[] encode() {
-      return new RecordWriter(24)
+      RecordWriter writer = new RecordWriter(24)
           .writeByte(FORMAT)
           .writeNumber(ttlSeconds)
           .writeNumber(renewedAtMillis)
           .writeNumber(indexedAtMillis)
-          .writeByte(over ? 1 : 0)
-          .toArray();
+          .writeByte(over ? 1 : 0);
+      if (owner != null) {
+        byte[] name = owner.getBytes(StandardCharsets.UTF_8);
+        writer.writeNumber(name.length).writeBytes(name);
+      }
+      return writer.toArray();
+    }
+
+    /** A lease that was granted below level 3 ends as release 0.1 ends it. */
+    boolean mayDefer() {
+      return owner != null;
     }
   }
 
@@ -76,6 +89,15 @@ final class LeaseTable {
     return live(id) != null;
   }
 
+  boolean isEmpty() {
+    boolean[] empty = {true};
+    state.scanArea(MvccKeys.lease(0), (_, _) -> {
+      empty[0] = false;
+      return false;
+    });
+    return empty[0];
+  }
+
   /** Null for an expired lease, even if its keys are not deleted yet. */
   private @Nullable Lease live(long id) {
     byte[] record = state.get(MvccKeys.lease(id));
@@ -87,8 +109,9 @@ final class LeaseTable {
 
   /**
    * @param wantedId 0 = any free one
+ * @param owner null below level 3
    */
-  Granted grant(long wantedId, long wantedSeconds) {
+  Granted grant(long wantedId, long wantedSeconds, @Nullable String owner) {
     if (wantedSeconds > MAX_SECONDS) {
       throw new RefusedException(Status.STATUS_LEASE_TTL_TOO_LARGE);
     }
@@ -101,13 +124,13 @@ final class LeaseTable {
     long now = state.clockMillis();
     long endsAt = end(ttlSeconds, now);
     expiry.add(endsAt, key);
-    state.replace(key, null, new Lease(ttlSeconds, now, endsAt, false).encode());
+    state.replace(key, null, new Lease(ttlSeconds, now, endsAt, false, owner).encode());
     return new Granted(id, ttlSeconds);
   }
 
   /**
    * Positive ids that look random: clients build names of keys from them. The mixing function is a
-   * bijection (SplitMix64), so ids made here repeat only after 2^62 leases.
+   * bijection (SplitMix64), so ids made here repeat only after 2^62 leases. Every store makes the same ones, so routers choose their own.
    */
   private long freeId() {
     while (true) {
@@ -128,7 +151,7 @@ final class LeaseTable {
       return 0;
     }
     Lease renewed =
-        new Lease(lease.ttlSeconds(), state.clockMillis(), lease.indexedAtMillis(), false);
+        new Lease(lease.ttlSeconds(), state.clockMillis(), lease.indexedAtMillis(), false, lease.owner());
     state.replace(MvccKeys.lease(id), lease.encode(), renewed.encode());
     return lease.ttlSeconds();
   }
@@ -159,7 +182,7 @@ final class LeaseTable {
       return deleteKeys(MvccKeys.leaseId(due.recordKey()), lease);
     }
     expiry.add(endsAt, due.recordKey());
-    Lease moved = new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, false);
+    Lease moved = new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, false, lease.owner());
     state.replace(due.recordKey(), record, moved.encode());
     return 0;
   }
@@ -184,21 +207,21 @@ final class LeaseTable {
     state.beginRevision();
     int deleted = 0;
     long bytes = 0;
-    while (deleted < keys.size() && bytes < MAX_DELETED_BYTES) {
+    while (deleted < keys.size() && bytes < VersionedStore.maxDeletedBytes(lease.mayDefer())) {
       ByteString key = keys.get(deleted++);
       VersionedValue value = store.get(key);
       if (value == null) {
         throw new IllegalStateException("a lease has a key that is not there");
       }
       bytes += value.valueBytes();
-      store.delete(key, value);
+      store.delete(key, value, lease.mayDefer() && bytes > VersionedStore.MOVED_AT_ONCE_BYTES);
     }
     byte[] key = MvccKeys.lease(id);
     boolean done = keys(id, ByteString.EMPTY, 1).isEmpty();
     if (!done) {
       expiry.add(state.clockMillis(), key);
     }
-    Lease rest = new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), state.clockMillis(), true);
+    Lease rest = new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), state.clockMillis(), true, lease.owner());
     state.replace(key, lease.encode(), done ? null : rest.encode());
     return deleted;
   }
@@ -225,7 +248,7 @@ final class LeaseTable {
     long endsAt = end(lease) - GRACE_MILLIS;
     LeaseInfo.Builder info =
         LeaseInfo.newBuilder()
-            .setGrantedSeconds(lease.ttlSeconds())
+            .setGrantedSeconds(lease.ttlSeconds()).setOwner(Objects.requireNonNullElse(lease.owner(), ""))
             .setRemainingSeconds(Math.max(0, endsAt - nowMillis) / MILLIS_PER_SECOND);
     if (withKeys) {
       ByteString from = afterKey.isEmpty() ? afterKey : KeyInterval.after(afterKey);
@@ -242,14 +265,14 @@ final class LeaseTable {
     state.scanArea(
         from,
         (key, record) -> {
-          if (Lease.decode(record).over()) {
+          Lease lease = Lease.decode(record); if (lease.over()) {
             return true;
           }
           if (page.getIdsCount() == MAX_LISTED) {
             page.setMore(true);
             return false;
           }
-          page.addIds(MvccKeys.leaseId(key));
+          page.addIds(MvccKeys.leaseId(key)).addOwners(Objects.requireNonNullElse(lease.owner(), ""));
           return true;
         });
     return page.build();

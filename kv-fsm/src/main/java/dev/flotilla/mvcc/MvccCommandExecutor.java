@@ -1,5 +1,6 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.proto.mvcc.v1.GrantLease;
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
@@ -20,18 +21,24 @@ import java.io.IOException;
 final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
-  private final MvccState state;
+  /** The level from which large deletes are deferred and leases have owners. */
+ private static final int LEVEL_3 = 3;
+
+ private static final String UNKNOWN = "no operation this version knows";
+
+ private final MvccState state;
   private final SessionTable sessions;
   private final Transactions transactions;
   private final LeaseTable leases;
   private final Compaction compaction;
+ private final Runnable reclaimSpace;
 
   MvccCommandExecutor(
       MvccState state,
       SessionTable sessions,
       Transactions transactions,
       LeaseTable leases,
-      Compaction compaction) {
+      Compaction compaction, Runnable reclaimSpace) { this.reclaimSpace = reclaimSpace;
     this.state = state;
     this.sessions = sessions;
     this.transactions = transactions;
@@ -41,15 +48,14 @@ final class MvccCommandExecutor {
 
   /**
    * Whether a command is accepted while the disk is nearly full. Deletes and compaction free space.
-   * Renewals are accepted so that no lease expires early.
+   * Renewals are accepted so that no lease expires early, and settings because they may turn on compaction.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null
         && switch (command.getOpCase()) {
           case TXN -> !TxnCheck.puts(command.getTxn());
-          case COMPACT, REVOKE_LEASE, RENEW_LEASES, TICK -> true;
-          case GRANT_LEASE, CONFIGURE, OP_NOT_SET -> false;
+          case COMPACT, REVOKE_LEASE, RENEW_LEASES, TICK, CONFIGURE -> true; case GRANT_LEASE, RAISE_REVISION, OP_NOT_SET -> false;
         };
   }
 
@@ -60,6 +66,10 @@ final class MvccCommandExecutor {
     Command command = Messages.parse(Command.parser(), bytes);
     if (command == null) {
       return refused(Status.STATUS_INVALID, "not a command");
+    }
+    if (!fromClient && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
+      // Skipping it would let this replica diverge from those that know it.
+      throw new IllegalStateException("the log has a command that this version does not know");
     }
     if (fromClient && command.hasConfigure()) {
       return refused(Status.STATUS_INVALID, "clients may not change the settings");
@@ -98,7 +108,9 @@ final class MvccCommandExecutor {
         int start = input.getTotalBytesRead();
         int tag = input.readTag();
         input.skipField(tag);
-        if (WireFormat.getTagFieldNumber(tag) > Command.ACKED_BELOW_FIELD_NUMBER) {
+        int field = WireFormat.getTagFieldNumber(tag);
+ // The level may rise between two attempts.
+ if (field > Command.ACKED_BELOW_FIELD_NUMBER && field != Command.LEVEL_FIELD_NUMBER) {
           hash.putBytes(command, start, input.getTotalBytesRead() - start);
         }
       }
@@ -109,16 +121,15 @@ final class MvccCommandExecutor {
   }
 
   private byte[] executeNow(Command command) {
-    state.mark();
+    state.mark(); boolean level3 = command.getLevel() >= LEVEL_3;
     try {
       CommandResult.Builder result = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
       switch (command.getOpCase()) {
-        case TXN -> result.setTxn(transactions.execute(command.getTxn()));
+        case TXN -> result.setTxn(transactions.execute(command.getTxn(), level3));
         case COMPACT -> compaction.compact(command.getCompact().getRevision());
         case GRANT_LEASE -> {
-          LeaseTable.Granted lease =
-              leases.grant(
-                  command.getGrantLease().getId(), command.getGrantLease().getTtlSeconds());
+          GrantLease grant = command.getGrantLease();
+ LeaseTable.Granted lease = leases.grant(grant.getId(), grant.getTtlSeconds(), level3 ? grant.getOwner() : null);
           result.setLease(lease.id()).addTtlSeconds(lease.ttlSeconds());
         }
         case REVOKE_LEASE -> leases.revoke(command.getRevokeLease().getId());
@@ -128,9 +139,20 @@ final class MvccCommandExecutor {
           }
         }
         case CONFIGURE -> configure(command);
-        case TICK -> {} // the entry's stamp has advanced the clock
+        case RAISE_REVISION -> {
+          if (!level3) {
+            throw new RefusedException(Status.STATUS_INVALID, UNKNOWN);
+          }
+          compaction.raise(command.getRaiseRevision().getRevision());
+        }
+        case TICK -> {
+          // The entry's stamp has advanced the clock.
+          if (command.getTick().getReclaimSpace()) {
+            reclaimSpace.run();
+          }
+        }
         case OP_NOT_SET ->
-            throw new RefusedException(Status.STATUS_INVALID, "no operation this version knows");
+            throw new RefusedException(Status.STATUS_INVALID, UNKNOWN);
       }
       return result.setRevision(state.revision()).build().toByteArray();
     } catch (RefusedException e) {

@@ -14,6 +14,7 @@ final class MvccKeys {
   static final int CURRENT = 0x0040;
   static final int PAST = 0x0050;
   static final int EVENT = 0x0060;
+ static final int DEFERRED = 0x0070;
 
   /** The key of the store's metadata record. */
   static final byte[] STORE = RecordKeys.group(0x01);
@@ -72,6 +73,16 @@ final class MvccKeys {
     byte[] key = RecordKeys.allocate(CURRENT, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
+  }
+
+  static byte[] deferred(ByteString userKey) {
+    byte[] key = RecordKeys.allocate(DEFERRED, userKey.size());
+    userKey.copyTo(key, AREA_BYTES);
+    return key;
+  }
+
+  static ByteString userKeyOfDeferred(byte[] key) {
+    return rest(key, AREA_BYTES);
   }
 
   static ByteString userKeyOfCurrent(byte[] key) {

@@ -1,5 +1,6 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.kv.engine.KvEngine;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.ListLeases;
@@ -22,13 +23,14 @@ final class MvccQueryExecutor {
   private final Transactions transactions;
   private final EventReader events;
   private final LeaseTable leases;
+private final KvEngine engine;
 
   MvccQueryExecutor(
       MvccState state,
       RangeReader ranges,
       Transactions transactions,
       EventReader events,
-      LeaseTable leases) {
+      LeaseTable leases, KvEngine engine) { this.engine = engine;
     this.state = state;
     this.ranges = ranges;
     this.transactions = transactions;
@@ -66,7 +68,7 @@ final class MvccQueryExecutor {
                     .setKeys(state.keys())
                     .setBytes(state.keyBytes())
                     .setHash(state.keyspaceHash())
-                    .setClockMillis(nowMillis));
+                    .setClockMillis(nowMillis).setDiskBytes(engine.usage().diskBytes()).setRemoving(state.hasHistoryToRemove()).setReclaiming(engine.usage().reclaiming()));
         case OP_NOT_SET ->
             throw new RefusedException(Status.STATUS_INVALID, "no query this version knows");
       }
@@ -83,7 +85,7 @@ final class MvccQueryExecutor {
    */
   private RangePage range(RangeRequest range, int wantedBytes) {
     int bytes = wantedBytes > 0 ? Math.min(wantedBytes, MAX_PAGE_BYTES) : MAX_PAGE_BYTES;
-    RangeReader.Part part = ranges.read(range, new RangeReader.ReadBudget(MAX_PAGE_KEYS, bytes));
+    RangeReader.Part part = ranges.readPage(range, new RangeReader.ReadBudget(MAX_PAGE_KEYS, bytes));
     RangePage.Builder page =
         RangePage.newBuilder().setResponse(part.response()).setRevision(part.revision());
     return (part.next() == null ? page : page.setNextKey(part.next())).build();
@@ -93,6 +95,6 @@ final class MvccQueryExecutor {
     if (!TxnCheck.isReadOnly(txn)) {
       throw new RefusedException(Status.STATUS_INVALID, "a query cannot write");
     }
-    return transactions.execute(txn);
+    return transactions.execute(txn, false);
   }
 }

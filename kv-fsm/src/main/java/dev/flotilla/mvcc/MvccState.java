@@ -13,7 +13,9 @@ final class MvccState extends ReplicatedState {
   /** Revision of an empty store. */
   private static final long FIRST_REVISION = 1;
 
-  private boolean configured;
+  private final DeferredMoves deferred = new DeferredMoves(this);
+
+private boolean configured;
   private MvccSettings settings = MvccSettings.DEFAULT;
   private long revision;
 
@@ -45,7 +47,7 @@ final class MvccState extends ReplicatedState {
 
   @Override
   public void load() {
-    super.load();
+    super.load(); deferred.load();
     changes = 0;
     byte[] record = get(MvccKeys.STORE);
     if (record == null) {
@@ -102,7 +104,9 @@ final class MvccState extends ReplicatedState {
     keyspaceHash = hashAtMark;
   }
 
-  boolean isConfigured() {
+  DeferredMoves deferred() { return deferred; }
+
+boolean isConfigured() {
     return configured;
   }
 
@@ -157,6 +161,11 @@ final class MvccState extends ReplicatedState {
     compactRevision = atRevision;
   }
 
+  /** Skips revisions without a change. */
+  void raiseRevision(long atLeast) {
+    revision = Math.max(revision, atLeast);
+  }
+
   long removedRevision() {
     return removedRevision;
   }
@@ -187,6 +196,11 @@ final class MvccState extends ReplicatedState {
       term = entryTerm;
       termStartMillis = clockMillis();
     }
+  }
+
+  /** Whether the current term has had no timestamped entry yet. */
+  boolean awaitsTermStart() {
+    return applied().term() > term;
   }
 
   /** When the current leader started accepting commands. */

@@ -1,5 +1,6 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
@@ -35,10 +36,13 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   /** How many keys of expired leases the current log entry may still delete. */
   private int deletesLeft;
 
+/** Whether a command of the current apply has asked for disk space to be given back. */
+private boolean reclaimWanted;
+
   /**
    * Loads the state from the engine. Closing the state machine closes the engine.
    *
-   * @param initialSettings proposed by the first leader; only settings in the log are valid
+   * @param initialSettings proposed by the first leader; only settings in the log are valid. Every leader proposes its {@code keepRevisions}
    */
   public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
     super(engine, MvccState::new);
@@ -51,9 +55,9 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     leases = new LeaseTable(state, expiry(), store);
     compaction = new Compaction(state);
     Transactions transactions = new Transactions(state, store, leases, keys, ranges);
-    commands = new MvccCommandExecutor(state, sessions, transactions, leases, compaction);
+    commands = new MvccCommandExecutor(state, sessions, transactions, leases, compaction, () -> reclaimWanted = true);
     queries =
-        new MvccQueryExecutor(state, ranges, transactions, new EventReader(state, store), leases);
+        new MvccQueryExecutor(state, ranges, transactions, new EventReader(state, store), leases, engine);
     stats = currentStats();
   }
 
@@ -61,7 +65,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   protected void begin(CommittedEntry entry) {
     state().noteTerm(entry.term(), entry.stampMillis());
     compaction.keepOnlyRecent();
-    compaction.step();
+    compaction.step(); state().deferred().step();
     deletesLeft = state().settings().step();
   }
 
@@ -94,7 +98,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   @Override
-  protected void changed() {
+  protected void changed() { if (reclaimWanted) { reclaimWanted = false; engine().reclaimSpace(); }
     stats = currentStats();
   }
 
@@ -128,19 +132,23 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   @Override
   public Optional<Wake> wake() {
     checkUsable();
-    if (!state().isConfigured()) {
-      return Optional.of(
-          new Wake(
-              0,
-              Command.newBuilder()
-                  .setConfigure(Configure.newBuilder().setSettings(initialSettings.toProto()))
-                  .build()
-                  .toByteArray()));
+    MvccState state = state();
+    if (!state.isConfigured()) {
+      return configure(initialSettings.toProto());
     }
-    if (state().hasHistoryToRemove()) {
+    if (state.settings().keepRevisions() != initialSettings.keepRevisions()) {
+      return configure(state.settings().toProto().toBuilder().setKeepRevisions(initialSettings.keepRevisions()).build());
+    }
+    // Leases count from a term's first timestamp, so it must not wait for a client's write.
+    if (state.hasHistoryToRemove() || state.deferred().mayExist() || (state.awaitsTermStart() && !leases.isEmpty())) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
     return wakeForExpiry(MvccStateMachine::tick);
+  }
+
+  private static Optional<Wake> configure(Settings settings) {
+    Command command = Command.newBuilder().setConfigure(Configure.newBuilder().setSettings(settings)).build();
+    return Optional.of(new Wake(0, command.toByteArray()));
   }
 
   private static byte[] encode(Tick.Builder tick) {

@@ -14,15 +14,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads ranges within the read budget of one call. */
 final class RangeReader {
-  private final MvccState state;
+  /** What one query may read to count keys. */
+private static final int MAX_COUNTED_KEYS = 10_000;
+
+private static final int MAX_COUNTED_BYTES = 32 << 20;
+
+private final MvccState state;
   private final KeyScan keys;
+private final KeyCounts counts;
 
   RangeReader(MvccState state, KeyScan keys) {
     this.state = state;
-    this.keys = keys;
-  }
+    this.keys = keys; this.counts = new KeyCounts(state, keys); }
 
-  /** The remaining read budget of a call, shared by the ranges of a transaction. */
+ /** The remaining read budget of a call, shared by the ranges of a transaction. */
   static final class ReadBudget {
     private int keys;
     private long bytes;
@@ -55,14 +60,36 @@ final class RangeReader {
    * @throws RefusedException when there is no key, or the revision cannot be read
    */
   Part read(RangeRequest range, ReadBudget budget) {
+    long revision = revisionOf(range);
+    Reading reading = new Reading(range, budget);
+    keys.scan(KeyInterval.of(range.getKey(), range.getRangeEnd()), revision, reading::visit);
+    return new Part(reading.response(), revision, reading.next);
+  }
+
+  /**
+   * The same for a query. Keys that are only counted are not read again and again, so where the
+   * part ends depends on earlier queries.
+   */
+  Part readPage(RangeRequest range, ReadBudget budget) {
+    long revision = revisionOf(range);
+    KeyInterval interval = KeyInterval.of(range.getKey(), range.getRangeEnd());
+    Reading reading = new Reading(range, budget);
+    keys.scan(interval, revision, reading::visitUntilOnlyCounting);
+    if (reading.next == null || !reading.onlyCounts()) {
+      return new Part(reading.response(), revision, reading.next);
+    }
+    KeyCounts.Count rest = counts.count(interval.startingAt(reading.next), revision, new ReadBudget(MAX_COUNTED_KEYS, MAX_COUNTED_BYTES));
+    reading.count += rest.keys();
+    return new Part(reading.response(), revision, rest.next());
+  }
+
+  private long revisionOf(RangeRequest range) {
     if (range.getKey().isEmpty()) {
       throw new RefusedException(Status.STATUS_KEY_MISSING);
     }
     long revision = range.getRevision() <= 0 ? state.revision() : range.getRevision();
     checkReadable(revision);
-    Reading reading = new Reading(range, budget);
-    keys.scan(KeyInterval.of(range.getKey(), range.getRangeEnd()), revision, reading::visit);
-    return new Part(reading.response(), revision, reading.next);
+    return revision;
   }
 
   void checkReadable(long revision) {
@@ -101,6 +128,19 @@ final class RangeReader {
           range.getLimit() <= 0
               ? Integer.MAX_VALUE - MAX_SURPLUS
               : (int) Math.min(range.getLimit(), Integer.MAX_VALUE - MAX_SURPLUS);
+    }
+
+    /** Whether further keys change nothing but the count. */
+    boolean onlyCounts() {
+      return range.getCountOnly() || (order == null && more);
+    }
+
+    boolean visitUntilOnlyCounting(ByteString key, VersionedValue value) {
+      if (onlyCounts()) {
+        next = key;
+        return false;
+      }
+      return visit(key, value);
     }
 
     boolean visit(ByteString key, VersionedValue value) {

@@ -27,8 +27,7 @@ final class Transactions {
   /** Keys that one transaction may read. */
   private static final int MAX_KEYS = 100_000;
 
-  /** Limit of value bytes deleted per transaction, because they are copied to the history. */
-  private static final long MAX_DELETED_BYTES = 64L << 20;
+  
 
   /** What a comparison sees of a key that does not exist. */
   private static final VersionedValue MISSING = new VersionedValue(0, 0, 0, 0, 0, new byte[0], 0);
@@ -49,24 +48,28 @@ final class Transactions {
   }
 
   /**
-   * @throws RefusedException possibly after some of the changes
+   * @param mayDefer whether large deletes may use {@link DeferredMoves}
+ * @throws RefusedException possibly after some of the changes
    */
-  TxnResponse execute(TxnRequest txn) {
-    TxnCheck.check(txn, state.settings().maxOperations());
-    return new Execution().run(txn);
+  TxnResponse execute(TxnRequest txn, boolean mayDefer) { TxnCheck.check(txn, state.settings().maxOperations());
+    return new Execution(mayDefer).run(txn);
   }
 
   private final class Execution {
     private final RangeReader.ReadBudget budget =
         new RangeReader.ReadBudget(MAX_KEYS, state.settings().maxResultBytes());
 
-    private final RangeReader.ReadBudget deletes =
-        new RangeReader.ReadBudget(state.settings().maxChanges(), MAX_DELETED_BYTES);
+    private final RangeReader.ReadBudget deletes;
+private final boolean mayDefer;
+private long deletedBytes;
 
     /** Whether the comparisons of each transaction hold, in the order of their execution. */
     private final Deque<Boolean> decisions = new ArrayDeque<>();
 
-    TxnResponse run(TxnRequest txn) {
+    Execution(boolean mayDefer) { this.mayDefer = mayDefer;
+ this.deletes = new RangeReader.ReadBudget(state.settings().maxChanges(), VersionedStore.maxDeletedBytes(mayDefer)); }
+
+TxnResponse run(TxnRequest txn) {
       decide(txn);
       state.beginRevision();
       return execute(txn);
@@ -183,24 +186,36 @@ final class Transactions {
     }
 
     private DeleteRangeResponse delete(DeleteRangeRequest delete) {
+      DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
+      KeyInterval rest = KeyInterval.of(delete.getKey(), delete.getRangeEnd());
+      while (rest != null) {
+        rest = deletePart(rest, delete.getPrevKv(), response);
+      }
+      return response.setHeader(header()).build();
+    }
+
+    /** Deletes as many keys as may be in memory together. Returns the rest; null = none. */
+    private @Nullable KeyInterval deletePart(KeyInterval interval, boolean previous, DeleteRangeResponse.Builder response) {
       record Found(ByteString key, VersionedValue value) {}
-      List<Found> all = new ArrayList<>();
-      keys.scan(
-          KeyInterval.of(delete.getKey(), delete.getRangeEnd()),
-          state.revision(),
+      List<Found> part = new ArrayList<>();
+      long[] room = {mayDefer ? VersionedStore.MOVED_AT_ONCE_BYTES : Long.MAX_VALUE};
+      keys.scan(interval, state.revision(),
           (key, value) -> {
             spend(deletes, value.valueBytes());
-            spend(budget, delete.getPrevKv() ? value.valueBytes() : 0);
-            return all.add(new Found(key, value));
+            spend(budget, previous ? value.valueBytes() : 0);
+            part.add(new Found(key, value));
+            room[0] -= value.valueBytes();
+            return room[0] > 0;
           });
-      DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
-      for (Found found : all) {
-        store.delete(found.key(), found.value());
-        if (delete.getPrevKv()) {
+      for (Found found : part) {
+        deletedBytes += found.value().valueBytes();
+        store.delete(found.key(), found.value(), mayDefer && deletedBytes > VersionedStore.MOVED_AT_ONCE_BYTES);
+        if (previous) {
           response.addPrevKvs(found.value().toProto(found.key(), true));
         }
       }
-      return response.setDeleted(all.size()).setHeader(header()).build();
+      response.setDeleted(response.getDeleted() + part.size());
+      return room[0] > 0 ? null : interval.startingAt(KeyInterval.after(part.getLast().key()));
     }
 
     private static void spend(RangeReader.ReadBudget from, int bytes) {

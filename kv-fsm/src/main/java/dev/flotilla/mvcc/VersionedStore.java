@@ -1,5 +1,6 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.kv.state.StateDigest;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
@@ -11,6 +12,18 @@ import org.jspecify.annotations.Nullable;
  * an event, and the value that it replaced.
  */
 final class VersionedStore {
+  /** Value bytes that one revision moves to the history at once, if it may defer the rest. */
+  static final int MOVED_AT_ONCE_BYTES = 2 << 20;
+
+  /** Limit of value bytes that one revision deletes, if it moves them all at once. */
+  private static final long MAX_MOVED_BYTES = 64L << 20;
+
+  /** The limit if it may defer the moves. It still reads each value. */
+  private static final long MAX_DEFERRED_BYTES = 1L << 30;
+
+  /** A smaller value costs less to move than to defer. */
+  private static final int MIN_DEFERRED_BYTES = 128;
+
   private static final int FORMAT = 1;
   private static final byte[] EMPTY = new byte[0];
 
@@ -34,8 +47,14 @@ final class VersionedStore {
     this.state = state;
   }
 
+  /** Limit of value bytes that one revision deletes. */
+  static long maxDeletedBytes(boolean mayDefer) {
+    return mayDefer ? MAX_DEFERRED_BYTES : MAX_MOVED_BYTES;
+  }
+
   @Nullable VersionedValue get(ByteString key) {
-    byte[] record = state.get(MvccKeys.current(key));
+    if (state.deferred().contains(key)) { return null; }
+byte[] record = state.get(MvccKeys.current(key));
     return record == null ? null : VersionedValue.parse(record);
   }
 
@@ -45,7 +64,7 @@ final class VersionedStore {
    * @param before its current value
    */
   void put(ByteString key, @Nullable VersionedValue before, ByteString value, long lease) {
-    int offset = state.nextChange();
+    int offset = state.nextChange(); state.deferred().finish(key);
     long revision = state.revision();
     byte[] after =
         VersionedValue.encode(
@@ -64,10 +83,20 @@ final class VersionedStore {
     }
   }
 
-  /** Deletes a key that exists, in the revision that is being written. */
-  void delete(ByteString key, VersionedValue before) {
+  /**
+   * Deletes a key that exists, in the revision that is being written.
+   *
+   * @param defer whether a large value moves to the history later; see {@link DeferredMoves}
+   */
+  void delete(ByteString key, VersionedValue before, boolean defer) {
     int offset = state.nextChange();
-    change(key, before, null, offset);
+    if (defer && before.valueBytes() >= MIN_DEFERRED_BYTES) {
+      state.hashKey(StateDigest.change(MvccKeys.current(key), before.bytes(), null));
+      state.deferred().add(key, state.revision(), offset);
+      addEvent(key, true, offset);
+    } else {
+      change(key, before, null, offset);
+    }
     link(key, before.lease(), 0);
     state.count(-1, -key.size() - before.valueBytes());
   }
@@ -80,10 +109,13 @@ final class VersionedStore {
     if (replaced != null) {
       state.replace(MvccKeys.past(key, state.revision(), offset), null, replaced);
     }
-    byte[] event =
+    addEvent(key, after == null, offset); }
+
+ private void addEvent(ByteString key, boolean delete, int offset) {
+byte[] event =
         new RecordWriter(2 + key.size())
             .writeByte(FORMAT)
-            .writeByte(after == null ? 1 : 0)
+            .writeByte(delete ? 1 : 0)
             .writeBytes(key)
             .toArray();
     state.replace(MvccKeys.event(state.revision(), offset), null, event);
@@ -103,8 +135,7 @@ final class VersionedStore {
 
   /** The value that a change replaced; null when there was none or it was compacted. */
   @Nullable VersionedValue replacedBy(Change change) {
-    byte[] record = state.get(MvccKeys.past(change.key(), change.revision(), change.offset()));
-    return record == null ? null : VersionedValue.parse(record);
+    byte[] record = state.get(MvccKeys.past(change.key(), change.revision(), change.offset())); return record == null ? null : state.deferred().pastValue(change.key(), record);
   }
 
   /** The value that a put wrote. */
@@ -120,7 +151,7 @@ final class VersionedStore {
     state.scanArea(
         MvccKeys.past(change.key(), change.revision(), change.offset() + 1),
         (key, record) -> {
-          found[0] = VersionedValue.parse(record);
+          found[0] = state.deferred().pastValue(MvccKeys.userKeyOfPast(key), record);
           return false;
         });
     VersionedValue written = found[0];

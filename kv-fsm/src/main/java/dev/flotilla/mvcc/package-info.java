@@ -8,11 +8,12 @@
  * <pre>
  * key (the first two bytes are the area)     value
  * 0x0010 clientHigh(8) clientLow(8)          session         see {@link dev.flotilla.kv.state.Session}
- * 0x0020 lease(8)                            lease           ttl renewedAt indexedAt over
+ * 0x0020 lease(8)                            lease           ttl renewedAt indexedAt over [owner]
  * 0x0030 lease(8) key                        key of a lease  empty
  * 0x0040 key                                 current value   revision offset createRevision version lease value…
  * 0x0050 key 0 0 revision(8) offset(4)       past value      the same; under the change that replaced it
  * 0x0060 revision(8) offset(4)               event           put or delete, key
+ * 0x0070 key                                 deferred move   revision offset of the delete
  * 0xFFFF 0x01                                store           revisions, settings, term
  * </pre>
  *
@@ -30,12 +31,12 @@
  * records are removed later. Each log entry removes at most {@code step} events of compacted
  * history and expires leases until as many keys are deleted. While work remains, the state machine
  * asks for further entries. All keys of a lease are deleted in one revision, up to {@code
- * maxChanges} keys; later entries delete the rest.
+ * maxChanges} keys; later entries delete the rest. From level 3 on, a large delete leaves its values in place, and later entries move them to the history ({@code DeferredMoves}).
  *
  * <h2>Leases</h2>
  *
  * A lease expires when an entry's timestamp passes its expiry time. A new term restarts every TTL,
- * because clients cannot renew without a leader.
+ * because clients cannot renew without a leader. While leases exist, a new leader stamps an entry at once.
  *
  * <h2>Reads and watches</h2>
  *

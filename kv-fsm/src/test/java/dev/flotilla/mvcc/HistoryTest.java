@@ -1,5 +1,12 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.Settings;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.kv.engine.InMemoryEngine;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.mvcc.v1.Event;
@@ -211,5 +218,47 @@ class HistoryTest {
         .isEqualTo("new");
     assertThat(store.range(MvccRequests.everything().setRevision(2)).getCount()).isEqualTo(2);
     assertThat(store.range(MvccRequests.everything().setRevision(3)).getCount()).isEqualTo(1);
+  }
+
+  @Test
+  void aRaisedRevisionIsCompactedAndNeverLowersTheRevision() {
+    store.apply(MvccRequests.txn(MvccRequests.put("k", "v")));
+    Command.Builder raise = Command.newBuilder().setRaiseRevision(RaiseRevision.newBuilder().setRevision(5_014));
+    assertThat(store.apply(raise.build()).getStatus()).as("below level 3").isEqualTo(Status.STATUS_INVALID);
+
+    store.apply(raise.setLevel(3).build());
+    store.apply(MvccRequests.txn(MvccRequests.put("l", "v")));
+    store.apply(raise.build());
+    store.work();
+
+    assertThat(store.revision()).isEqualTo(5_015);
+    assertThat(store.events(5_013, 0).getStatus()).isEqualTo(Status.STATUS_COMPACTED);
+    assertThat(store.range(MvccRequests.everything().setRevision(5_014)).getCount()).isEqualTo(1);
+  }
+
+  @Test
+  void automaticCompactionCanBeTurnedOnLater() {
+    SimulatedDisk disk = new SimulatedDisk();
+    try (TestStore before = new TestStore(new InMemoryEngine(disk, "state"), MvccSettings.DEFAULT)) {
+      for (int i = 0; i < 50; i++) {
+        before.apply(MvccRequests.txn(MvccRequests.put("k", "v")));
+      }
+      before.machine.flush();
+    }
+    MvccSettings keepTen = MvccSettings.of(Settings.newBuilder().setKeepRevisions(10).build());
+    try (TestStore after = new TestStore(new InMemoryEngine(disk, "state"), keepTen)) {
+      after.tickAfter(1);
+
+      assertThat(after.machine.stats().compactRevision()).isEqualTo(41);
+    }
+  }
+
+  @Test
+  void anUnknownCommandOfALeaderStopsTheReplica() {
+    byte[] unknown = {(byte) 0x9A, 0x03, 0}; // field 51, empty
+    assertThat(store.applyBytes(unknown).getStatus()).as("a client's").isEqualTo(Status.STATUS_INVALID);
+    CommittedEntry own = new CommittedEntry(store.machine.applied().index() + 1, 1, store.nowMillis, List.of(unknown));
+
+    assertThatThrownBy(() -> store.machine.apply(List.of(own))).hasMessageContaining("does not know");
   }
 }

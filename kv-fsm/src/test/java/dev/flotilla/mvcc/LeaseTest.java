@@ -1,5 +1,9 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import java.util.List;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.mvcc.v1.CommandResult;
@@ -154,5 +158,33 @@ class LeaseTest {
     assertThat(lease.getGrantedSeconds()).isEqualTo(5);
     assertThat(lease.getRemainingSeconds()).isEqualTo(3);
     assertThat(lease.getKeysList()).containsExactly(MvccRequests.utf8("k"));
+  }
+
+  @Test
+  void aLeaseLastsOneTtlFromANewLeadersStartEvenIfNobodyWrites() {
+    store.apply(MvccRequests.grant(7, 10));
+    store.apply(MvccRequests.txn(MvccRequests.put("k", "v", 7)));
+    store.nowMillis += 1_000;
+    store.term++;
+    store.machine.apply(List.of(new CommittedEntry(store.machine.applied().index() + 1, store.term, 0, List.of())));
+    long start = store.nowMillis;
+
+    while (store.machine.stats().keys() > 0) {
+      store.work();
+      store.nowMillis += 100;
+    }
+
+    assertThat(store.nowMillis - start).isBetween(10_000L, 11_000L);
+  }
+
+  @Test
+  void theOwnerIsStoredFromLevel3On() {
+    for (int level : new int[] {0, 3}) {
+      GrantLease.Builder grant = GrantLease.newBuilder().setId(1 + level).setTtlSeconds(5).setOwner("ann");
+      store.apply(Command.newBuilder().setGrantLease(grant).setLevel(level).build());
+      store.apply(MvccRequests.renew(1 + level));
+    }
+
+    assertThat(store.query(Query.newBuilder().setLeases(ListLeases.getDefaultInstance())).getLeases().getOwnersList()).containsExactly("", "ann");
   }
 }

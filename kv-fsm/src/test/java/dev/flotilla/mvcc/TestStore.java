@@ -1,5 +1,6 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.kv.engine.KvEngine;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -27,22 +28,29 @@ final class TestStore implements AutoCloseable {
   }
 
   TestStore(MvccSettings settings) {
-    machine = new MvccStateMachine(new InMemoryEngine(new SimulatedDisk(), "state"), settings);
-    applyBytes(machine.wake().orElseThrow().command());
+ this(new InMemoryEngine(new SimulatedDisk(), "state"), settings); }
+
+ TestStore(KvEngine engine, MvccSettings settings) { this(engine, settings, true); }
+
+/** @param work whether to do the work that the state machine asks for at its start */
+TestStore(KvEngine engine, MvccSettings settings, boolean work) {
+ machine = new MvccStateMachine(engine, settings); if (work) { work(); }
   }
 
   CommandResult apply(Command command) {
     return applyBytes(command.toByteArray());
   }
 
-  CommandResult applyBytes(byte[] command) {
+  CommandResult applyBytes(byte[] command) { return applyBytes(command, true); }
+
+ private CommandResult applyBytes(byte[] command, boolean fromClient) {
     try {
       return CommandResult.parseFrom(
           machine
               .apply(
                   List.of(
                       new CommittedEntry(
-                          machine.applied().index() + 1, term, nowMillis, List.of(command))))
+                          machine.applied().index() + 1, term, nowMillis, fromClient, List.of(command))))
               .getFirst()
               .getFirst());
     } catch (InvalidProtocolBufferException e) {
@@ -60,7 +68,7 @@ final class TestStore implements AutoCloseable {
   int work() {
     int steps = 0;
     while (machine.wake().isPresent() && machine.wake().get().atMillis() <= nowMillis) {
-      applyBytes(machine.wake().get().command());
+      applyBytes(machine.wake().get().command(), false);
       steps++;
     }
     return steps;

@@ -1,0 +1,93 @@
+package dev.flotilla.mvcc;
+
+import dev.flotilla.kv.state.RecordReader;
+import java.util.Objects;
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import java.util.List;
+import dev.flotilla.kv.state.RecordWriter;
+/**
+ * Values that were deleted but not yet moved to the history. Moving all values of a large delete at
+ * once would stop the group for seconds and might not fit into memory.
+ *
+ * <p>Such a value stays in its current record, which readers must ignore. Its past record is empty.
+ * Each log entry moves some of them.
+ */
+final class DeferredMoves {
+  private static final int FORMAT = 1;
+  private static final byte[] EMPTY = new byte[0];
+  private static final byte[] FIRST = MvccKeys.deferred(ByteString.EMPTY);
+  private static final int STEP_BYTES = 2 << 20;
+
+  private final MvccState state;
+
+  /** False only if there is none. Saves a lookup for each key that is read. */
+  private boolean mayExist;
+
+  DeferredMoves(MvccState state) {
+    this.state = state;
+  }
+
+  /** Call it when the state was loaded. */
+  void load() {
+    mayExist = !first(1).isEmpty();
+  }
+
+  boolean mayExist() {
+    return mayExist;
+  }
+
+  /** Leaves the key's value in place, although the change at this position has deleted it. */
+  void add(ByteString key, long revision, int offset) {
+    mayExist = true;
+    byte[] position = new RecordWriter(16).writeByte(FORMAT).writeNumber(revision).writeNumber(offset).toArray();
+    state.replace(MvccKeys.deferred(key), null, position);
+    state.replace(MvccKeys.past(key, revision, offset), null, EMPTY);
+  }
+
+  /** Whether the key's current record holds a deleted value. */
+  boolean contains(ByteString key) {
+    return mayExist && state.get(MvccKeys.deferred(key)) != null;
+  }
+
+  /** The value that a past record of the key stands for. */
+  VersionedValue pastValue(ByteString key, byte[] record) {
+    return VersionedValue.parse(record.length > 0 ? record : Objects.requireNonNull(state.get(MvccKeys.current(key))));
+  }
+
+  /** Moves the key's value to the history, if that is outstanding. Returns its size. */
+  int finish(ByteString key) {
+    byte[] position = mayExist ? state.get(MvccKeys.deferred(key)) : null;
+    if (position == null) {
+      return 0;
+    }
+    RecordReader reader = new RecordReader(position, FORMAT);
+    byte[] current = MvccKeys.current(key);
+    byte[] value = Objects.requireNonNull(state.get(current));
+    state.replace(MvccKeys.past(key, reader.readNumber(), reader.readInt()), EMPTY, value);
+    state.replace(current, value, null);
+    state.replace(MvccKeys.deferred(key), position, null);
+    return value.length;
+  }
+
+  /** Moves the next values. */
+  void step() {
+    if (!mayExist) {
+      return;
+    }
+    int bytes = 0;
+    for (ByteString key : first(state.settings().step())) {
+      bytes += finish(key);
+      if (bytes >= STEP_BYTES) {
+        break;
+      }
+    }
+    load();
+  }
+
+  private List<ByteString> first(int limit) {
+    List<ByteString> keys = new ArrayList<>();
+    state.scanArea(FIRST, (key, _) -> keys.add(MvccKeys.userKeyOfDeferred(key)) && keys.size() < limit);
+    return keys;
+  }
+}

@@ -1,0 +1,185 @@
+package dev.flotilla.mvcc;
+
+import dev.flotilla.range.RangeOrder;
+import java.util.TreeMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import java.util.Deque;
+import java.util.List;
+import java.util.ArrayDeque;
+import java.util.NavigableMap;
+import java.util.Comparator;
+import dev.flotilla.range.KeyInterval;
+/**
+ * Counts the keys of a range without reading them all again. An answer must name the count of the
+ * whole range, so a client that reads in pages would otherwise pay for all the rest with each page.
+ *
+ * <p>Counting remembers blocks of keys with their counts, valid at one revision. The history brings
+ * them to a nearby revision. They are in memory only and serve queries only, so they cost writes
+ * nothing and no command's result depends on them.
+ */
+final class KeyCounts {
+  private static final int BLOCK_KEYS = 128;
+  private static final int BLOCK_BYTES = 1 << 20;
+
+  /** Shorter ranges are counted directly. */
+  private static final int FEW_KEYS = 32;
+
+  /** Readers at distant revisions each have their own blocks. */
+  private static final int MAX_REVISIONS = 4;
+
+  private static final int MIN_EVENTS = 1_000;
+  private static final int MAX_EVENTS = 20_000;
+
+  /** Memory for the blocks of one revision. */
+  private static final int MAX_MEMORY_BYTES = 2 << 20;
+
+  private static final int BLOCK_OVERHEAD_BYTES = 160;
+
+  /**
+   * @param next the first key that was not counted; null when the count is complete
+   */
+  record Count(long keys, @Nullable ByteString next) {}
+
+  private record Block(ByteString end, long keys) {}
+
+  private final MvccState state;
+  private final KeyScan scan;
+
+  /** The most recently used first. */
+  private final Deque<Blocks> remembered = new ArrayDeque<>();
+
+  KeyCounts(MvccState state, KeyScan scan) {
+    this.state = state;
+    this.scan = scan;
+  }
+
+  /** Counts until the budget is spent. The state must have no staged changes. */
+  Count count(KeyInterval interval, long revision, RangeReader.ReadBudget budget) {
+    Count few = read(interval, revision, FEW_KEYS, budget);
+    long keys = few.keys();
+    ByteString next = few.next();
+    if (next == null) {
+      return few;
+    }
+    Blocks blocks = blocksAt(revision);
+    while (next != null && !budget.isSpent()) {
+      Count part = blocks.countPart(interval.startingAt(next), budget);
+      keys += part.keys();
+      next = part.next() != null && interval.isBeforeEnd(part.next()) ? part.next() : null;
+    }
+    return new Count(keys, next);
+  }
+
+  /** Counts by reading, up to about one block. */
+  private Count read(KeyInterval interval, long revision, int limit, RangeReader.ReadBudget budget) {
+    RangeReader.ReadBudget block = new RangeReader.ReadBudget(limit, BLOCK_BYTES);
+    Count[] count = {new Count(0, null)};
+    scan.scan(interval, revision, (key, value) -> {
+      budget.spend(value.valueBytes());
+      block.spend(value.valueBytes());
+      count[0] = new Count(count[0].keys() + 1, block.isSpent() ? KeyInterval.after(key) : null);
+      return !block.isSpent();
+    });
+    return count[0];
+  }
+
+  private Blocks blocksAt(long revision) {
+    remembered.removeIf(blocks -> blocks.revision < state.compactRevision() || blocks.revision > state.revision());
+    Blocks nearest = remembered.stream().min(Comparator.comparingLong(blocks -> Math.abs(blocks.revision - revision))).orElse(null);
+    if (nearest != null && nearest.moveTo(revision)) {
+      remembered.remove(nearest);
+    } else {
+      nearest = new Blocks(revision);
+    }
+    remembered.addFirst(nearest);
+    if (remembered.size() > MAX_REVISIONS) {
+      remembered.removeLast();
+    }
+    return nearest;
+  }
+
+  private final class Blocks {
+    /** By their first key. They do not overlap. */
+    private final NavigableMap<ByteString, Block> blocks = new TreeMap<>(RangeOrder.BYTES);
+
+    private long revision;
+    private long memoryBytes;
+
+    Blocks(long revision) {
+      this.revision = revision;
+    }
+
+    /** Counts from the start of the interval to the next boundary of a block. */
+    Count countPart(KeyInterval interval, RangeReader.ReadBudget budget) {
+      ByteString start = interval.start();
+      Map.Entry<ByteString, Block> known = containing(start);
+      if (known != null && known.getKey().equals(start) && interval.covers(new KeyInterval(start, known.getValue().end()))) {
+        return new Count(known.getValue().keys(), known.getValue().end());
+      }
+      ByteString boundary = known != null ? known.getValue().end() : blocks.higherKey(start);
+      KeyInterval part = interval.intersect(new KeyInterval(start, boundary));
+      Count read = read(part, revision, BLOCK_KEYS, budget);
+      ByteString end = read.next() != null ? read.next() : part.end();
+      if (known == null && end != null) {
+        remember(start, end, read.keys());
+      }
+      return new Count(read.keys(), end);
+    }
+
+    private void remember(ByteString start, ByteString end, long keys) {
+      if (memoryBytes > MAX_MEMORY_BYTES) {
+        blocks.clear();
+        memoryBytes = 0;
+      }
+      // Copies, because a key of a request may keep the whole request in memory.
+      blocks.put(ByteString.copyFrom(start.toByteArray()), new Block(ByteString.copyFrom(end.toByteArray()), keys));
+      memoryBytes += BLOCK_OVERHEAD_BYTES + start.size() + end.size();
+    }
+
+    /** Returns false, and changes nothing, if counting anew would cost less. */
+    boolean moveTo(long target) {
+      int maxEvents = Math.clamp((long) blocks.size() * BLOCK_KEYS / 4, MIN_EVENTS, MAX_EVENTS);
+      if (Math.abs(target - revision) > maxEvents) {
+        return false;
+      }
+      List<VersionedStore.Change> changes = new ArrayList<>();
+      state.scanArea(
+          MvccKeys.event(Math.min(revision, target) + 1, 0),
+          MvccKeys.event(Math.max(revision, target) + 1, 0),
+          (key, record) -> changes.add(VersionedStore.Change.parse(key, record)) && changes.size() <= maxEvents);
+      if (changes.size() > maxEvents) {
+        return false;
+      }
+      boolean forwards = target > revision;
+      for (VersionedStore.Change change : forwards ? changes : changes.reversed()) {
+        apply(change, forwards ? 1 : -1);
+      }
+      revision = target;
+      return true;
+    }
+
+    private void apply(VersionedStore.Change change, int direction) {
+      Map.Entry<ByteString, Block> known = containing(change.key());
+      if (known == null || (!change.delete() && state.get(MvccKeys.past(change.key(), change.revision(), change.offset())) != null)) {
+        return; // the key is in no block, or a put has only replaced its value
+      }
+      Block block = known.getValue();
+      long keys = block.keys() + (change.delete() ? -direction : direction);
+      if (keys == 0 || keys > 2 * BLOCK_KEYS) {
+        // The next count joins it with its neighbours, or splits it.
+        blocks.remove(known.getKey());
+        memoryBytes -= BLOCK_OVERHEAD_BYTES + known.getKey().size() + block.end().size();
+      } else {
+        blocks.put(known.getKey(), new Block(block.end(), keys));
+      }
+    }
+
+    private Map.@Nullable Entry<ByteString, Block> containing(ByteString key) {
+      Map.Entry<ByteString, Block> found = blocks.floorEntry(key);
+      return found != null && RangeOrder.BYTES.compare(key, found.getValue().end()) < 0 ? found : null;
+    }
+  }
+}
