@@ -35,6 +35,7 @@ final class CommandExecutor {
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
 
   private final KvState state;
+  private final Runnable reclaimSpace;
   private final SessionTable sessions;
   private final KeyValues keyValues;
   private final MoveExecutor moves;
@@ -42,7 +43,14 @@ final class CommandExecutor {
   /** False while commands of format 1 are executed. */
   private boolean fingerprints = true;
 
-  CommandExecutor(KvState state, SessionTable sessions, KeyValues keyValues, MoveExecutor moves) {
+  CommandExecutor(
+      KvState state,
+      SessionTable sessions,
+      KeyValues keyValues,
+      MoveExecutor moves,
+      Runnable reclaimSpace) {
+    this.reclaimSpace = reclaimSpace;
+
     this.moves = moves;
     this.state = state;
     this.sessions = sessions;
@@ -82,7 +90,13 @@ final class CommandExecutor {
       case TOUCH -> touch(command, command.getTouch());
       case ASSIGN_SLOTS ->
           fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
-      case TICK -> withEpoch(Status.STATUS_OK); // the entry's timestamp has advanced the clock
+      case TICK -> {
+        // The entry's timestamp has advanced the clock.
+        if (command.getTick().getReclaimSpace()) {
+          reclaimSpace.run();
+        }
+        yield withEpoch(Status.STATUS_OK);
+      }
       case OP_NOT_SET -> invalid("no operation this version knows");
     };
   }

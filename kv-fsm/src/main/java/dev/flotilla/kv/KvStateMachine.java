@@ -51,7 +51,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     keyValues = new KeyValues(state(), expiry());
     commands =
         new CommandExecutor(
-            state(), sessions, keyValues, new MoveExecutor(state(), sessions, expiry()));
+            state(),
+            sessions,
+            keyValues,
+            new MoveExecutor(state(), sessions, expiry()),
+            this::reclaimSpace);
     moveQueries = new MoveQueries(state());
     queries = new QueryExecutor(engine, state());
     stats = state().stats();

@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.proto.mvcc.v1.StoreState;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
@@ -46,7 +47,15 @@ final class QueryExecutor {
       case EVENTS ->
           history(
               query.getEvents().getFollowsMoves(), () -> state.history().read(query.getEvents()));
-      case STATE -> history(query.getState().getFollowsMoves(), state.history()::state);
+      case STATE ->
+          history(
+              query.getState().getFollowsMoves(),
+              () ->
+                  state
+                      .history()
+                      .state()
+                      .setState(
+                          StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
       case OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
     };
   }

@@ -10,9 +10,9 @@ import java.util.List;
  */
 final class Compaction {
   /** Leaves room for more revisions than any store makes. */
- private static final long MAX_RAISED_REVISION = 1L << 62;
+  private static final long MAX_RAISED_REVISION = 1L << 62;
 
-private final MvccState state;
+  private final MvccState state;
 
   Compaction(MvccState state) {
     this.state = state;
@@ -31,7 +31,8 @@ private final MvccState state;
   /** Continues at this revision or later, without history before it. */
   void raise(long revision) {
     if (revision < 1 || revision > MAX_RAISED_REVISION) {
-      throw new RefusedException(Status.STATUS_INVALID, "the revision must be 1 to " + MAX_RAISED_REVISION);
+      throw new RefusedException(
+          Status.STATUS_INVALID, "the revision must be 1 to " + MAX_RAISED_REVISION);
     }
     state.raiseRevision(revision);
     state.compact(Math.max(revision, state.compactRevision()));
@@ -60,8 +61,10 @@ private final MvccState state;
     for (Found event : events) {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
-      if (change.delete()) { state.deferred().finish(change.key()); }
-byte[] replaced = state.get(past);
+      if (change.delete()) {
+        state.deferred().finish(change.key());
+      }
+      byte[] replaced = state.get(past);
       if (replaced != null) {
         state.replace(past, replaced, null);
       }

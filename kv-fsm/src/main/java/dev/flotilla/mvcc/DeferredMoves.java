@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import dev.flotilla.kv.state.RecordWriter;
+
 /**
  * Values that were deleted but not yet moved to the history. Moving all values of a large delete at
  * once would stop the group for seconds and might not fit into memory.
@@ -40,7 +41,8 @@ final class DeferredMoves {
   /** Leaves the key's value in place, although the change at this position has deleted it. */
   void add(ByteString key, long revision, int offset) {
     mayExist = true;
-    byte[] position = new RecordWriter(16).writeByte(FORMAT).writeNumber(revision).writeNumber(offset).toArray();
+    byte[] position =
+        new RecordWriter(16).writeByte(FORMAT).writeNumber(revision).writeNumber(offset).toArray();
     state.replace(MvccKeys.deferred(key), null, position);
     state.replace(MvccKeys.past(key, revision, offset), null, EMPTY);
   }
@@ -52,7 +54,8 @@ final class DeferredMoves {
 
   /** The value that a past record of the key stands for. */
   VersionedValue pastValue(ByteString key, byte[] record) {
-    return VersionedValue.parse(record.length > 0 ? record : Objects.requireNonNull(state.get(MvccKeys.current(key))));
+    return VersionedValue.parse(
+        record.length > 0 ? record : Objects.requireNonNull(state.get(MvccKeys.current(key))));
   }
 
   /** Moves the key's value to the history, if that is outstanding. Returns its size. */
@@ -87,7 +90,8 @@ final class DeferredMoves {
 
   private List<ByteString> first(int limit) {
     List<ByteString> keys = new ArrayList<>();
-    state.scanArea(FIRST, (key, _) -> keys.add(MvccKeys.userKeyOfDeferred(key)) && keys.size() < limit);
+    state.scanArea(
+        FIRST, (key, _) -> keys.add(MvccKeys.userKeyOfDeferred(key)) && keys.size() < limit);
     return keys;
   }
 }

@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.NavigableMap;
 import java.util.Comparator;
 import dev.flotilla.range.KeyInterval;
+
 /**
  * Counts the keys of a range without reading them all again. An answer must name the count of the
  * whole range, so a client that reads in pages would otherwise pay for all the rest with each page.
@@ -74,21 +75,30 @@ final class KeyCounts {
   }
 
   /** Counts by reading, up to about one block. */
-  private Count read(KeyInterval interval, long revision, int limit, RangeReader.ReadBudget budget) {
+  private Count read(
+      KeyInterval interval, long revision, int limit, RangeReader.ReadBudget budget) {
     RangeReader.ReadBudget block = new RangeReader.ReadBudget(limit, BLOCK_BYTES);
     Count[] count = {new Count(0, null)};
-    scan.scan(interval, revision, (key, value) -> {
-      budget.spend(value.valueBytes());
-      block.spend(value.valueBytes());
-      count[0] = new Count(count[0].keys() + 1, block.isSpent() ? KeyInterval.after(key) : null);
-      return !block.isSpent();
-    });
+    scan.scan(
+        interval,
+        revision,
+        (key, value) -> {
+          budget.spend(value.valueBytes());
+          block.spend(value.valueBytes());
+          count[0] =
+              new Count(count[0].keys() + 1, block.isSpent() ? KeyInterval.after(key) : null);
+          return !block.isSpent();
+        });
     return count[0];
   }
 
   private Blocks blocksAt(long revision) {
-    remembered.removeIf(blocks -> blocks.revision < state.compactRevision() || blocks.revision > state.revision());
-    Blocks nearest = remembered.stream().min(Comparator.comparingLong(blocks -> Math.abs(blocks.revision - revision))).orElse(null);
+    remembered.removeIf(
+        blocks -> blocks.revision < state.compactRevision() || blocks.revision > state.revision());
+    Blocks nearest =
+        remembered.stream()
+            .min(Comparator.comparingLong(blocks -> Math.abs(blocks.revision - revision)))
+            .orElse(null);
     if (nearest != null && nearest.moveTo(revision)) {
       remembered.remove(nearest);
     } else {
@@ -116,7 +126,9 @@ final class KeyCounts {
     Count countPart(KeyInterval interval, RangeReader.ReadBudget budget) {
       ByteString start = interval.start();
       Map.Entry<ByteString, Block> known = containing(start);
-      if (known != null && known.getKey().equals(start) && interval.covers(new KeyInterval(start, known.getValue().end()))) {
+      if (known != null
+          && known.getKey().equals(start)
+          && interval.covers(new KeyInterval(start, known.getValue().end()))) {
         return new Count(known.getValue().keys(), known.getValue().end());
       }
       ByteString boundary = known != null ? known.getValue().end() : blocks.higherKey(start);
@@ -135,7 +147,9 @@ final class KeyCounts {
         memoryBytes = 0;
       }
       // Copies, because a key of a request may keep the whole request in memory.
-      blocks.put(ByteString.copyFrom(start.toByteArray()), new Block(ByteString.copyFrom(end.toByteArray()), keys));
+      blocks.put(
+          ByteString.copyFrom(start.toByteArray()),
+          new Block(ByteString.copyFrom(end.toByteArray()), keys));
       memoryBytes += BLOCK_OVERHEAD_BYTES + start.size() + end.size();
     }
 
@@ -149,7 +163,8 @@ final class KeyCounts {
       state.scanArea(
           MvccKeys.event(Math.min(revision, target) + 1, 0),
           MvccKeys.event(Math.max(revision, target) + 1, 0),
-          (key, record) -> changes.add(VersionedStore.Change.parse(key, record)) && changes.size() <= maxEvents);
+          (key, record) ->
+              changes.add(VersionedStore.Change.parse(key, record)) && changes.size() <= maxEvents);
       if (changes.size() > maxEvents) {
         return false;
       }
@@ -163,7 +178,10 @@ final class KeyCounts {
 
     private void apply(VersionedStore.Change change, int direction) {
       Map.Entry<ByteString, Block> known = containing(change.key());
-      if (known == null || (!change.delete() && state.get(MvccKeys.past(change.key(), change.revision(), change.offset())) != null)) {
+      if (known == null
+          || (!change.delete()
+              && state.get(MvccKeys.past(change.key(), change.revision(), change.offset()))
+                  != null)) {
         return; // the key is in no block, or a put has only replaced its value
       }
       Block block = known.getValue();
@@ -179,7 +197,9 @@ final class KeyCounts {
 
     private Map.@Nullable Entry<ByteString, Block> containing(ByteString key) {
       Map.Entry<ByteString, Block> found = blocks.floorEntry(key);
-      return found != null && RangeOrder.BYTES.compare(key, found.getValue().end()) < 0 ? found : null;
+      return found != null && RangeOrder.BYTES.compare(key, found.getValue().end()) < 0
+          ? found
+          : null;
     }
   }
 }

@@ -18,7 +18,7 @@ final class KeyScan {
   /** Size limits of a {@link Part}. */
   private static final int MAX_PART_KEYS = 256;
 
-private static final int FIRST_PART_KEYS = 32;
+  private static final int FIRST_PART_KEYS = 32;
 
   private static final int PART_BYTES = 1 << 20;
 
@@ -46,8 +46,8 @@ private static final int FIRST_PART_KEYS = 32;
       return;
     }
     KeyInterval rest = interval;
-// Parts grow, so that a visitor that stops early wastes little.
-int partKeys = FIRST_PART_KEYS;
+    // Parts grow, so that a visitor that stops early wastes little.
+    int partKeys = FIRST_PART_KEYS;
     while (true) {
       Part part = new Part(revision, partKeys);
       partKeys = Math.min(MAX_PART_KEYS, 2 * partKeys);
@@ -78,18 +78,22 @@ int partKeys = FIRST_PART_KEYS;
         MvccKeys.current(interval.start()),
         end == null ? null : MvccKeys.current(end),
         (key, record) -> {
- ByteString userKey = MvccKeys.userKeyOfCurrent(key);
- return state.deferred().contains(userKey) || visitor.visit(userKey, VersionedValue.parse(record)); });
+          ByteString userKey = MvccKeys.userKeyOfCurrent(key);
+          return state.deferred().contains(userKey)
+              || visitor.visit(userKey, VersionedValue.parse(record));
+        });
   }
 
   /** Some keys of a past state. */
   private final class Part {
-    private final long revision; private final int maxKeys;
+    private final long revision;
+    private final int maxKeys;
     private final NavigableMap<ByteString, VersionedValue> found = new TreeMap<>(RangeOrder.BYTES);
     private int keys;
     private int bytes;
 
-    Part(long revision, int maxKeys) { this.maxKeys = maxKeys;
+    Part(long revision, int maxKeys) {
+      this.maxKeys = maxKeys;
       this.revision = revision;
     }
 

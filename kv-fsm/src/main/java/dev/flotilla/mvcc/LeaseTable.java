@@ -37,8 +37,6 @@ final class LeaseTable {
 
   private static final long MILLIS_PER_SECOND = 1_000;
 
-  
-
   private static final int MAX_LISTED = 1_000;
 
   /**
@@ -46,22 +44,31 @@ final class LeaseTable {
    * @param over whether the lease has expired or was revoked, but still has keys to delete
    * @param owner the user who asked for it, or empty; null if it was granted below level 3
    */
-  private record Lease(long ttlSeconds, long renewedAtMillis, long indexedAtMillis, boolean over, @Nullable String owner) {
+  private record Lease(
+      long ttlSeconds,
+      long renewedAtMillis,
+      long indexedAtMillis,
+      boolean over,
+      @Nullable String owner) {
 
     static Lease decode(byte[] record) {
       RecordReader reader = new RecordReader(record, FORMAT);
       return new Lease(
-          reader.readNumber(), reader.readNumber(), reader.readNumber(), reader.readByte() != 0,
+          reader.readNumber(),
+          reader.readNumber(),
+          reader.readNumber(),
+          reader.readByte() != 0,
           reader.atEnd() ? null : new String(reader.readBytes(), StandardCharsets.UTF_8));
     }
 
     byte[] encode() {
-      RecordWriter writer = new RecordWriter(24)
-          .writeByte(FORMAT)
-          .writeNumber(ttlSeconds)
-          .writeNumber(renewedAtMillis)
-          .writeNumber(indexedAtMillis)
-          .writeByte(over ? 1 : 0);
+      RecordWriter writer =
+          new RecordWriter(24)
+              .writeByte(FORMAT)
+              .writeNumber(ttlSeconds)
+              .writeNumber(renewedAtMillis)
+              .writeNumber(indexedAtMillis)
+              .writeByte(over ? 1 : 0);
       if (owner != null) {
         byte[] name = owner.getBytes(StandardCharsets.UTF_8);
         writer.writeNumber(name.length).writeBytes(name);
@@ -91,10 +98,12 @@ final class LeaseTable {
 
   boolean isEmpty() {
     boolean[] empty = {true};
-    state.scanArea(MvccKeys.lease(0), (_, _) -> {
-      empty[0] = false;
-      return false;
-    });
+    state.scanArea(
+        MvccKeys.lease(0),
+        (_, _) -> {
+          empty[0] = false;
+          return false;
+        });
     return empty[0];
   }
 
@@ -109,7 +118,7 @@ final class LeaseTable {
 
   /**
    * @param wantedId 0 = any free one
- * @param owner null below level 3
+   * @param owner null below level 3
    */
   Granted grant(long wantedId, long wantedSeconds, @Nullable String owner) {
     if (wantedSeconds > MAX_SECONDS) {
@@ -130,7 +139,8 @@ final class LeaseTable {
 
   /**
    * Positive ids that look random: clients build names of keys from them. The mixing function is a
-   * bijection (SplitMix64), so ids made here repeat only after 2^62 leases. Every store makes the same ones, so routers choose their own.
+   * bijection (SplitMix64), so ids made here repeat only after 2^62 leases. Every store makes the
+   * same ones, so routers choose their own.
    */
   private long freeId() {
     while (true) {
@@ -151,7 +161,8 @@ final class LeaseTable {
       return 0;
     }
     Lease renewed =
-        new Lease(lease.ttlSeconds(), state.clockMillis(), lease.indexedAtMillis(), false, lease.owner());
+        new Lease(
+            lease.ttlSeconds(), state.clockMillis(), lease.indexedAtMillis(), false, lease.owner());
     state.replace(MvccKeys.lease(id), lease.encode(), renewed.encode());
     return lease.ttlSeconds();
   }
@@ -182,7 +193,8 @@ final class LeaseTable {
       return deleteKeys(MvccKeys.leaseId(due.recordKey()), lease);
     }
     expiry.add(endsAt, due.recordKey());
-    Lease moved = new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, false, lease.owner());
+    Lease moved =
+        new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, false, lease.owner());
     state.replace(due.recordKey(), record, moved.encode());
     return 0;
   }
@@ -221,7 +233,9 @@ final class LeaseTable {
     if (!done) {
       expiry.add(state.clockMillis(), key);
     }
-    Lease rest = new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), state.clockMillis(), true, lease.owner());
+    Lease rest =
+        new Lease(
+            lease.ttlSeconds(), lease.renewedAtMillis(), state.clockMillis(), true, lease.owner());
     state.replace(key, lease.encode(), done ? null : rest.encode());
     return deleted;
   }
@@ -248,7 +262,8 @@ final class LeaseTable {
     long endsAt = end(lease) - GRACE_MILLIS;
     LeaseInfo.Builder info =
         LeaseInfo.newBuilder()
-            .setGrantedSeconds(lease.ttlSeconds()).setOwner(Objects.requireNonNullElse(lease.owner(), ""))
+            .setGrantedSeconds(lease.ttlSeconds())
+            .setOwner(Objects.requireNonNullElse(lease.owner(), ""))
             .setRemainingSeconds(Math.max(0, endsAt - nowMillis) / MILLIS_PER_SECOND);
     if (withKeys) {
       ByteString from = afterKey.isEmpty() ? afterKey : KeyInterval.after(afterKey);
@@ -265,14 +280,16 @@ final class LeaseTable {
     state.scanArea(
         from,
         (key, record) -> {
-          Lease lease = Lease.decode(record); if (lease.over()) {
+          Lease lease = Lease.decode(record);
+          if (lease.over()) {
             return true;
           }
           if (page.getIdsCount() == MAX_LISTED) {
             page.setMore(true);
             return false;
           }
-          page.addIds(MvccKeys.leaseId(key)).addOwners(Objects.requireNonNullElse(lease.owner(), ""));
+          page.addIds(MvccKeys.leaseId(key))
+              .addOwners(Objects.requireNonNullElse(lease.owner(), ""));
           return true;
         });
     return page.build();

@@ -23,7 +23,7 @@ public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBy
           long change = StateDigest.change(key, null, value);
           sums[0] += change;
           ByteString userKey = MvccKeys.userKeyOfCurrent(key);
-if (area == MvccKeys.CURRENT && engine.get(MvccKeys.deferred(userKey)) == null) {
+          if (area == MvccKeys.CURRENT && engine.get(MvccKeys.deferred(userKey)) == null) {
             sums[1] += change;
             sums[2]++;
             sums[3] += userKey.size() + VersionedValue.parse(value).valueBytes();

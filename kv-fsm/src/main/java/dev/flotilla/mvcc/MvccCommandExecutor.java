@@ -22,23 +22,25 @@ final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
   /** The level from which large deletes are deferred and leases have owners. */
- private static final int LEVEL_3 = 3;
+  private static final int LEVEL_3 = 3;
 
- private static final String UNKNOWN = "no operation this version knows";
+  private static final String UNKNOWN = "no operation this version knows";
 
- private final MvccState state;
+  private final MvccState state;
   private final SessionTable sessions;
   private final Transactions transactions;
   private final LeaseTable leases;
   private final Compaction compaction;
- private final Runnable reclaimSpace;
+  private final Runnable reclaimSpace;
 
   MvccCommandExecutor(
       MvccState state,
       SessionTable sessions,
       Transactions transactions,
       LeaseTable leases,
-      Compaction compaction, Runnable reclaimSpace) { this.reclaimSpace = reclaimSpace;
+      Compaction compaction,
+      Runnable reclaimSpace) {
+    this.reclaimSpace = reclaimSpace;
     this.state = state;
     this.sessions = sessions;
     this.transactions = transactions;
@@ -48,14 +50,16 @@ final class MvccCommandExecutor {
 
   /**
    * Whether a command is accepted while the disk is nearly full. Deletes and compaction free space.
-   * Renewals are accepted so that no lease expires early, and settings because they may turn on compaction.
+   * Renewals are accepted so that no lease expires early, and settings because they may turn on
+   * compaction.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null
         && switch (command.getOpCase()) {
           case TXN -> !TxnCheck.puts(command.getTxn());
-          case COMPACT, REVOKE_LEASE, RENEW_LEASES, TICK, CONFIGURE -> true; case GRANT_LEASE, RAISE_REVISION, OP_NOT_SET -> false;
+          case COMPACT, REVOKE_LEASE, RENEW_LEASES, TICK, CONFIGURE -> true;
+          case GRANT_LEASE, RAISE_REVISION, OP_NOT_SET -> false;
         };
   }
 
@@ -109,8 +113,8 @@ final class MvccCommandExecutor {
         int tag = input.readTag();
         input.skipField(tag);
         int field = WireFormat.getTagFieldNumber(tag);
- // The level may rise between two attempts.
- if (field > Command.ACKED_BELOW_FIELD_NUMBER && field != Command.LEVEL_FIELD_NUMBER) {
+        // The level may rise between two attempts.
+        if (field > Command.ACKED_BELOW_FIELD_NUMBER && field != Command.LEVEL_FIELD_NUMBER) {
           hash.putBytes(command, start, input.getTotalBytesRead() - start);
         }
       }
@@ -121,7 +125,8 @@ final class MvccCommandExecutor {
   }
 
   private byte[] executeNow(Command command) {
-    state.mark(); boolean level3 = command.getLevel() >= LEVEL_3;
+    state.mark();
+    boolean level3 = command.getLevel() >= LEVEL_3;
     try {
       CommandResult.Builder result = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
       switch (command.getOpCase()) {
@@ -129,7 +134,8 @@ final class MvccCommandExecutor {
         case COMPACT -> compaction.compact(command.getCompact().getRevision());
         case GRANT_LEASE -> {
           GrantLease grant = command.getGrantLease();
- LeaseTable.Granted lease = leases.grant(grant.getId(), grant.getTtlSeconds(), level3 ? grant.getOwner() : null);
+          LeaseTable.Granted lease =
+              leases.grant(grant.getId(), grant.getTtlSeconds(), level3 ? grant.getOwner() : null);
           result.setLease(lease.id()).addTtlSeconds(lease.ttlSeconds());
         }
         case REVOKE_LEASE -> leases.revoke(command.getRevokeLease().getId());
@@ -151,8 +157,7 @@ final class MvccCommandExecutor {
             reclaimSpace.run();
           }
         }
-        case OP_NOT_SET ->
-            throw new RefusedException(Status.STATUS_INVALID, UNKNOWN);
+        case OP_NOT_SET -> throw new RefusedException(Status.STATUS_INVALID, UNKNOWN);
       }
       return result.setRevision(state.revision()).build().toByteArray();
     } catch (RefusedException e) {

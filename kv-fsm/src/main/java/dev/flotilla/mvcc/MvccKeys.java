@@ -14,7 +14,7 @@ final class MvccKeys {
   static final int CURRENT = 0x0040;
   static final int PAST = 0x0050;
   static final int EVENT = 0x0060;
- static final int DEFERRED = 0x0070;
+  static final int DEFERRED = 0x0070;
 
   /** The key of the store's metadata record. */
   static final byte[] STORE = RecordKeys.group(0x01);

@@ -23,14 +23,16 @@ final class MvccQueryExecutor {
   private final Transactions transactions;
   private final EventReader events;
   private final LeaseTable leases;
-private final KvEngine engine;
+  private final KvEngine engine;
 
   MvccQueryExecutor(
       MvccState state,
       RangeReader ranges,
       Transactions transactions,
       EventReader events,
-      LeaseTable leases, KvEngine engine) { this.engine = engine;
+      LeaseTable leases,
+      KvEngine engine) {
+    this.engine = engine;
     this.state = state;
     this.ranges = ranges;
     this.transactions = transactions;
@@ -68,7 +70,10 @@ private final KvEngine engine;
                     .setKeys(state.keys())
                     .setBytes(state.keyBytes())
                     .setHash(state.keyspaceHash())
-                    .setClockMillis(nowMillis).setDiskBytes(engine.usage().diskBytes()).setRemoving(state.hasHistoryToRemove()).setReclaiming(engine.usage().reclaiming()));
+                    .setClockMillis(nowMillis)
+                    .setDiskBytes(engine.usage().diskBytes())
+                    .setRemoving(state.hasHistoryToRemove())
+                    .setReclaiming(engine.usage().reclaiming()));
         case OP_NOT_SET ->
             throw new RefusedException(Status.STATUS_INVALID, "no query this version knows");
       }
@@ -85,7 +90,8 @@ private final KvEngine engine;
    */
   private RangePage range(RangeRequest range, int wantedBytes) {
     int bytes = wantedBytes > 0 ? Math.min(wantedBytes, MAX_PAGE_BYTES) : MAX_PAGE_BYTES;
-    RangeReader.Part part = ranges.readPage(range, new RangeReader.ReadBudget(MAX_PAGE_KEYS, bytes));
+    RangeReader.Part part =
+        ranges.readPage(range, new RangeReader.ReadBudget(MAX_PAGE_KEYS, bytes));
     RangePage.Builder page =
         RangePage.newBuilder().setResponse(part.response()).setRevision(part.revision());
     return (part.next() == null ? page : page.setNextKey(part.next())).build();

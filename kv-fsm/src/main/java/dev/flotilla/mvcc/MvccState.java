@@ -15,7 +15,7 @@ final class MvccState extends ReplicatedState {
 
   private final DeferredMoves deferred = new DeferredMoves(this);
 
-private boolean configured;
+  private boolean configured;
   private MvccSettings settings = MvccSettings.DEFAULT;
   private long revision;
 
@@ -47,7 +47,8 @@ private boolean configured;
 
   @Override
   public void load() {
-    super.load(); deferred.load();
+    super.load();
+    deferred.load();
     changes = 0;
     byte[] record = get(MvccKeys.STORE);
     if (record == null) {
@@ -104,9 +105,11 @@ private boolean configured;
     keyspaceHash = hashAtMark;
   }
 
-  DeferredMoves deferred() { return deferred; }
+  DeferredMoves deferred() {
+    return deferred;
+  }
 
-boolean isConfigured() {
+  boolean isConfigured() {
     return configured;
   }
 

@@ -36,13 +36,11 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   /** How many keys of expired leases the current log entry may still delete. */
   private int deletesLeft;
 
-/** Whether a command of the current apply has asked for disk space to be given back. */
-private boolean reclaimWanted;
-
   /**
    * Loads the state from the engine. Closing the state machine closes the engine.
    *
-   * @param initialSettings proposed by the first leader; only settings in the log are valid. Every leader proposes its {@code keepRevisions}
+   * @param initialSettings proposed by the first leader; only settings in the log are valid. Every
+   *     leader proposes its {@code keepRevisions}
    */
   public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
     super(engine, MvccState::new);
@@ -55,9 +53,12 @@ private boolean reclaimWanted;
     leases = new LeaseTable(state, expiry(), store);
     compaction = new Compaction(state);
     Transactions transactions = new Transactions(state, store, leases, keys, ranges);
-    commands = new MvccCommandExecutor(state, sessions, transactions, leases, compaction, () -> reclaimWanted = true);
+    commands =
+        new MvccCommandExecutor(
+            state, sessions, transactions, leases, compaction, this::reclaimSpace);
     queries =
-        new MvccQueryExecutor(state, ranges, transactions, new EventReader(state, store), leases, engine);
+        new MvccQueryExecutor(
+            state, ranges, transactions, new EventReader(state, store), leases, engine);
     stats = currentStats();
   }
 
@@ -65,7 +66,8 @@ private boolean reclaimWanted;
   protected void begin(CommittedEntry entry) {
     state().noteTerm(entry.term(), entry.stampMillis());
     compaction.keepOnlyRecent();
-    compaction.step(); state().deferred().step();
+    compaction.step();
+    state().deferred().step();
     deletesLeft = state().settings().step();
   }
 
@@ -98,7 +100,7 @@ private boolean reclaimWanted;
   }
 
   @Override
-  protected void changed() { if (reclaimWanted) { reclaimWanted = false; engine().reclaimSpace(); }
+  protected void changed() {
     stats = currentStats();
   }
 
@@ -137,17 +139,23 @@ private boolean reclaimWanted;
       return configure(initialSettings.toProto());
     }
     if (state.settings().keepRevisions() != initialSettings.keepRevisions()) {
-      return configure(state.settings().toProto().toBuilder().setKeepRevisions(initialSettings.keepRevisions()).build());
+      return configure(
+          state.settings().toProto().toBuilder()
+              .setKeepRevisions(initialSettings.keepRevisions())
+              .build());
     }
     // Leases count from a term's first timestamp, so it must not wait for a client's write.
-    if (state.hasHistoryToRemove() || state.deferred().mayExist() || (state.awaitsTermStart() && !leases.isEmpty())) {
+    if (state.hasHistoryToRemove()
+        || state.deferred().mayExist()
+        || (state.awaitsTermStart() && !leases.isEmpty())) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
     return wakeForExpiry(MvccStateMachine::tick);
   }
 
   private static Optional<Wake> configure(Settings settings) {
-    Command command = Command.newBuilder().setConfigure(Configure.newBuilder().setSettings(settings)).build();
+    Command command =
+        Command.newBuilder().setConfigure(Configure.newBuilder().setSettings(settings)).build();
     return Optional.of(new Wake(0, command.toByteArray()));
   }
 

@@ -15,19 +15,21 @@ import org.jspecify.annotations.Nullable;
 /** Reads ranges within the read budget of one call. */
 final class RangeReader {
   /** What one query may read to count keys. */
-private static final int MAX_COUNTED_KEYS = 10_000;
+  private static final int MAX_COUNTED_KEYS = 10_000;
 
-private static final int MAX_COUNTED_BYTES = 32 << 20;
+  private static final int MAX_COUNTED_BYTES = 32 << 20;
 
-private final MvccState state;
+  private final MvccState state;
   private final KeyScan keys;
-private final KeyCounts counts;
+  private final KeyCounts counts;
 
   RangeReader(MvccState state, KeyScan keys) {
     this.state = state;
-    this.keys = keys; this.counts = new KeyCounts(state, keys); }
+    this.keys = keys;
+    this.counts = new KeyCounts(state, keys);
+  }
 
- /** The remaining read budget of a call, shared by the ranges of a transaction. */
+  /** The remaining read budget of a call, shared by the ranges of a transaction. */
   static final class ReadBudget {
     private int keys;
     private long bytes;
@@ -78,7 +80,11 @@ private final KeyCounts counts;
     if (reading.next == null || !reading.onlyCounts()) {
       return new Part(reading.response(), revision, reading.next);
     }
-    KeyCounts.Count rest = counts.count(interval.startingAt(reading.next), revision, new ReadBudget(MAX_COUNTED_KEYS, MAX_COUNTED_BYTES));
+    KeyCounts.Count rest =
+        counts.count(
+            interval.startingAt(reading.next),
+            revision,
+            new ReadBudget(MAX_COUNTED_KEYS, MAX_COUNTED_BYTES));
     reading.count += rest.keys();
     return new Part(reading.response(), revision, rest.next());
   }

@@ -27,8 +27,6 @@ final class Transactions {
   /** Keys that one transaction may read. */
   private static final int MAX_KEYS = 100_000;
 
-  
-
   /** What a comparison sees of a key that does not exist. */
   private static final VersionedValue MISSING = new VersionedValue(0, 0, 0, 0, 0, new byte[0], 0);
 
@@ -49,9 +47,10 @@ final class Transactions {
 
   /**
    * @param mayDefer whether large deletes may use {@link DeferredMoves}
- * @throws RefusedException possibly after some of the changes
+   * @throws RefusedException possibly after some of the changes
    */
-  TxnResponse execute(TxnRequest txn, boolean mayDefer) { TxnCheck.check(txn, state.settings().maxOperations());
+  TxnResponse execute(TxnRequest txn, boolean mayDefer) {
+    TxnCheck.check(txn, state.settings().maxOperations());
     return new Execution(mayDefer).run(txn);
   }
 
@@ -60,16 +59,20 @@ final class Transactions {
         new RangeReader.ReadBudget(MAX_KEYS, state.settings().maxResultBytes());
 
     private final RangeReader.ReadBudget deletes;
-private final boolean mayDefer;
-private long deletedBytes;
+    private final boolean mayDefer;
+    private long deletedBytes;
 
     /** Whether the comparisons of each transaction hold, in the order of their execution. */
     private final Deque<Boolean> decisions = new ArrayDeque<>();
 
-    Execution(boolean mayDefer) { this.mayDefer = mayDefer;
- this.deletes = new RangeReader.ReadBudget(state.settings().maxChanges(), VersionedStore.maxDeletedBytes(mayDefer)); }
+    Execution(boolean mayDefer) {
+      this.mayDefer = mayDefer;
+      this.deletes =
+          new RangeReader.ReadBudget(
+              state.settings().maxChanges(), VersionedStore.maxDeletedBytes(mayDefer));
+    }
 
-TxnResponse run(TxnRequest txn) {
+    TxnResponse run(TxnRequest txn) {
       decide(txn);
       state.beginRevision();
       return execute(txn);
@@ -195,11 +198,14 @@ TxnResponse run(TxnRequest txn) {
     }
 
     /** Deletes as many keys as may be in memory together. Returns the rest; null = none. */
-    private @Nullable KeyInterval deletePart(KeyInterval interval, boolean previous, DeleteRangeResponse.Builder response) {
+    private @Nullable KeyInterval deletePart(
+        KeyInterval interval, boolean previous, DeleteRangeResponse.Builder response) {
       record Found(ByteString key, VersionedValue value) {}
       List<Found> part = new ArrayList<>();
       long[] room = {mayDefer ? VersionedStore.MOVED_AT_ONCE_BYTES : Long.MAX_VALUE};
-      keys.scan(interval, state.revision(),
+      keys.scan(
+          interval,
+          state.revision(),
           (key, value) -> {
             spend(deletes, value.valueBytes());
             spend(budget, previous ? value.valueBytes() : 0);
@@ -209,7 +215,10 @@ TxnResponse run(TxnRequest txn) {
           });
       for (Found found : part) {
         deletedBytes += found.value().valueBytes();
-        store.delete(found.key(), found.value(), mayDefer && deletedBytes > VersionedStore.MOVED_AT_ONCE_BYTES);
+        store.delete(
+            found.key(),
+            found.value(),
+            mayDefer && deletedBytes > VersionedStore.MOVED_AT_ONCE_BYTES);
         if (previous) {
           response.addPrevKvs(found.value().toProto(found.key(), true));
         }

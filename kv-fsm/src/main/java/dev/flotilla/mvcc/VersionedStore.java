@@ -53,8 +53,10 @@ final class VersionedStore {
   }
 
   @Nullable VersionedValue get(ByteString key) {
-    if (state.deferred().contains(key)) { return null; }
-byte[] record = state.get(MvccKeys.current(key));
+    if (state.deferred().contains(key)) {
+      return null;
+    }
+    byte[] record = state.get(MvccKeys.current(key));
     return record == null ? null : VersionedValue.parse(record);
   }
 
@@ -64,7 +66,8 @@ byte[] record = state.get(MvccKeys.current(key));
    * @param before its current value
    */
   void put(ByteString key, @Nullable VersionedValue before, ByteString value, long lease) {
-    int offset = state.nextChange(); state.deferred().finish(key);
+    int offset = state.nextChange();
+    state.deferred().finish(key);
     long revision = state.revision();
     byte[] after =
         VersionedValue.encode(
@@ -109,10 +112,11 @@ byte[] record = state.get(MvccKeys.current(key));
     if (replaced != null) {
       state.replace(MvccKeys.past(key, state.revision(), offset), null, replaced);
     }
-    addEvent(key, after == null, offset); }
+    addEvent(key, after == null, offset);
+  }
 
- private void addEvent(ByteString key, boolean delete, int offset) {
-byte[] event =
+  private void addEvent(ByteString key, boolean delete, int offset) {
+    byte[] event =
         new RecordWriter(2 + key.size())
             .writeByte(FORMAT)
             .writeByte(delete ? 1 : 0)
@@ -135,7 +139,8 @@ byte[] event =
 
   /** The value that a change replaced; null when there was none or it was compacted. */
   @Nullable VersionedValue replacedBy(Change change) {
-    byte[] record = state.get(MvccKeys.past(change.key(), change.revision(), change.offset())); return record == null ? null : state.deferred().pastValue(change.key(), record);
+    byte[] record = state.get(MvccKeys.past(change.key(), change.revision(), change.offset()));
+    return record == null ? null : state.deferred().pastValue(change.key(), record);
   }
 
   /** The value that a put wrote. */

@@ -31,12 +31,14 @@
  * records are removed later. Each log entry removes at most {@code step} events of compacted
  * history and expires leases until as many keys are deleted. While work remains, the state machine
  * asks for further entries. All keys of a lease are deleted in one revision, up to {@code
- * maxChanges} keys; later entries delete the rest. From level 3 on, a large delete leaves its values in place, and later entries move them to the history ({@code DeferredMoves}).
+ * maxChanges} keys; later entries delete the rest. From level 3 on, a large delete leaves its
+ * values in place, and later entries move them to the history ({@code DeferredMoves}).
  *
  * <h2>Leases</h2>
  *
  * A lease expires when an entry's timestamp passes its expiry time. A new term restarts every TTL,
- * because clients cannot renew without a leader. While leases exist, a new leader stamps an entry at once.
+ * because clients cannot renew without a leader. While leases exist, a new leader stamps an entry
+ * at once.
  *
  * <h2>Reads and watches</h2>
  *

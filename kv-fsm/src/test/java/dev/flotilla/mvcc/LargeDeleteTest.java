@@ -18,6 +18,7 @@ import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static dev.flotilla.simulation.model.MvccRequests.utf8;
+
 /** Deletes whose values move to the history later. */
 final class LargeDeleteTest {
   private static final String VALUE = "v".repeat(700_000);
@@ -59,7 +60,12 @@ final class LargeDeleteTest {
     MvccAudit audit = store.machine.audit();
     assertThat(audit.stateHash()).isEqualTo(store.machine.stateHash());
     assertThat(audit.keys()).isEqualTo(store.machine.stats().keys());
-    assertThat(audit.keyspaceHash()).isEqualTo(store.query(Query.newBuilder().setState(GetState.getDefaultInstance())).getState().getHash());
+    assertThat(audit.keyspaceHash())
+        .isEqualTo(
+            store
+                .query(Query.newBuilder().setState(GetState.getDefaultInstance()))
+                .getState()
+                .getHash());
   }
 
   @Test
@@ -70,7 +76,8 @@ final class LargeDeleteTest {
 
     CommandResult result = store.apply(atLevel3(delete));
 
-    assertThat(result.getTxn().getResponses(0).getResponseDeleteRange().getDeleted()).isEqualTo(100);
+    assertThat(result.getTxn().getResponses(0).getResponseDeleteRange().getDeleted())
+        .isEqualTo(100);
     assertThat(store.range(MvccRequests.everything()).getCount()).isZero();
     assertThat(store.events(result.getRevision(), 0).getEvents().getEventsCount()).isEqualTo(100);
     assertThat(store.work()).as("entries that move the values").isGreaterThan(20);
@@ -89,11 +96,17 @@ final class LargeDeleteTest {
       store.close();
       store = new TestStore(new InMemoryEngine(disk, "state"), MvccSettings.DEFAULT, false);
 
-      for (Command next : List.of(MvccRequests.tick(), MvccRequests.txn(MvccRequests.put("k015", "again")), MvccRequests.compact(full + 2), MvccRequests.tick())) {
+      for (Command next :
+          List.of(
+              MvccRequests.tick(),
+              MvccRequests.txn(MvccRequests.put("k015", "again")),
+              MvccRequests.compact(full + 2),
+              MvccRequests.tick())) {
         long oldest = Math.max(full, store.machine.stats().compactRevision());
         assertThat(events(store, oldest).equals(events(atOnce, oldest))).isTrue();
         for (long revision : new long[] {0, oldest}) {
-          RangeRequest.Builder last = MvccRequests.everything().setKey(utf8("k014")).setRevision(revision);
+          RangeRequest.Builder last =
+              MvccRequests.everything().setKey(utf8("k014")).setRevision(revision);
           assertThat(store.range(last).equals(atOnce.range(last))).isTrue();
         }
         assertThat(store.apply(next)).isEqualTo(atOnce.apply(next));
@@ -108,7 +121,10 @@ final class LargeDeleteTest {
   void aRefusedTransactionLeavesNothingToMove() {
     fill(store, 8, 0);
 
-    CommandResult result = store.apply(atLevel3(MvccRequests.txn(MvccRequests.deleteAll(), MvccRequests.put("k007", "v", 404))));
+    CommandResult result =
+        store.apply(
+            atLevel3(
+                MvccRequests.txn(MvccRequests.deleteAll(), MvccRequests.put("k007", "v", 404))));
     store.work();
 
     assertThat(result.getStatus()).isEqualTo(Status.STATUS_LEASE_NOT_FOUND);

@@ -166,7 +166,8 @@ class LeaseTest {
     store.apply(MvccRequests.txn(MvccRequests.put("k", "v", 7)));
     store.nowMillis += 1_000;
     store.term++;
-    store.machine.apply(List.of(new CommittedEntry(store.machine.applied().index() + 1, store.term, 0, List.of())));
+    store.machine.apply(
+        List.of(new CommittedEntry(store.machine.applied().index() + 1, store.term, 0, List.of())));
     long start = store.nowMillis;
 
     while (store.machine.stats().keys() > 0) {
@@ -180,11 +181,17 @@ class LeaseTest {
   @Test
   void theOwnerIsStoredFromLevel3On() {
     for (int level : new int[] {0, 3}) {
-      GrantLease.Builder grant = GrantLease.newBuilder().setId(1 + level).setTtlSeconds(5).setOwner("ann");
+      GrantLease.Builder grant =
+          GrantLease.newBuilder().setId(1 + level).setTtlSeconds(5).setOwner("ann");
       store.apply(Command.newBuilder().setGrantLease(grant).setLevel(level).build());
       store.apply(MvccRequests.renew(1 + level));
     }
 
-    assertThat(store.query(Query.newBuilder().setLeases(ListLeases.getDefaultInstance())).getLeases().getOwnersList()).containsExactly("", "ann");
+    assertThat(
+            store
+                .query(Query.newBuilder().setLeases(ListLeases.getDefaultInstance()))
+                .getLeases()
+                .getOwnersList())
+        .containsExactly("", "ann");
   }
 }

@@ -23,10 +23,17 @@ import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.range.KeyInterval;
 import static org.assertj.core.api.Assertions.assertThat;
 import static dev.flotilla.simulation.model.MvccRequests.utf8;
+
 /** What reads cost, in records and deletion markers passed, as a store grows and ages. */
 final class ReadCostTest {
   private final TestStore store =
-      new TestStore(new WriteBackEngine(new InMemoryEngine(new SimulatedDisk(), "state"), Runnable::run, 64 << 20, MvccStateMachine.SCANNED_PREFIX), MvccSettings.DEFAULT);
+      new TestStore(
+          new WriteBackEngine(
+              new InMemoryEngine(new SimulatedDisk(), "state"),
+              Runnable::run,
+              64 << 20,
+              MvccStateMachine.SCANNED_PREFIX),
+          MvccSettings.DEFAULT);
 
   @AfterEach
   void close() {
@@ -39,12 +46,18 @@ final class ReadCostTest {
 
   private void put(String prefix, int from, int to) {
     for (int first = from; first < to; first += 100) {
-      store.apply(MvccRequests.txn(IntStream.range(first, Math.min(to, first + 100)).mapToObj(i -> MvccRequests.put(key(prefix, i), "v")).toArray(RequestOp[]::new)));
+      store.apply(
+          MvccRequests.txn(
+              IntStream.range(first, Math.min(to, first + 100))
+                  .mapToObj(i -> MvccRequests.put(key(prefix, i), "v"))
+                  .toArray(RequestOp[]::new)));
     }
   }
 
   private static RangeRequest.Builder prefix(String prefix) {
-    return RangeRequest.newBuilder().setKey(utf8(prefix)).setRangeEnd(KeyInterval.afterPrefix(utf8(prefix)));
+    return RangeRequest.newBuilder()
+        .setKey(utf8(prefix))
+        .setRangeEnd(KeyInterval.afterPrefix(utf8(prefix)));
   }
 
   private RangeResponse read(RangeRequest.Builder range) {
@@ -81,7 +94,8 @@ final class ReadCostTest {
   void readingInPagesCostsInProportionToTheKeys(boolean atOneRevision) {
     int keys = 30_000;
     put("k/", 0, keys);
-    RangeRequest.Builder page = prefix("k/").setLimit(500).setRevision(atOneRevision ? store.revision() : 0);
+    RangeRequest.Builder page =
+        prefix("k/").setLimit(500).setRevision(atOneRevision ? store.revision() : 0);
     long before = steps();
 
     for (int seen = 0; seen < keys; seen += 500) {
@@ -108,7 +122,14 @@ final class ReadCostTest {
       if (put) {
         put("k/", from, to);
       } else {
-        store.apply(MvccRequests.txn(RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(utf8(key("k/", from))).setRangeEnd(utf8(key("k/", to)))).build()));
+        store.apply(
+            MvccRequests.txn(
+                RequestOp.newBuilder()
+                    .setRequestDeleteRange(
+                        DeleteRangeRequest.newBuilder()
+                            .setKey(utf8(key("k/", from)))
+                            .setRangeEnd(utf8(key("k/", to))))
+                    .build()));
       }
       history.put(store.revision(), (BitSet) keys.clone());
       if (round % 150 == 149) {
@@ -118,9 +139,16 @@ final class ReadCostTest {
       long revision = history.ceilingKey(store.revision() - random.nextInt(40));
       int start = random.nextInt(1_500);
       int end = start + random.nextInt(2_000);
-      RangeRequest.Builder range = RangeRequest.newBuilder().setKey(utf8(key("k/", start))).setRangeEnd(utf8(key("k/", end))).setRevision(revision).setLimit(1).setCountOnly(random.nextBoolean());
+      RangeRequest.Builder range =
+          RangeRequest.newBuilder()
+              .setKey(utf8(key("k/", start)))
+              .setRangeEnd(utf8(key("k/", end)))
+              .setRevision(revision)
+              .setLimit(1)
+              .setCountOnly(random.nextBoolean());
 
-      assertThat(read(range).getCount()).isEqualTo(history.get(revision).get(start, end).cardinality());
+      assertThat(read(range).getCount())
+          .isEqualTo(history.get(revision).get(start, end).cardinality());
     }
   }
 }

@@ -28,29 +28,43 @@ final class TestStore implements AutoCloseable {
   }
 
   TestStore(MvccSettings settings) {
- this(new InMemoryEngine(new SimulatedDisk(), "state"), settings); }
+    this(new InMemoryEngine(new SimulatedDisk(), "state"), settings);
+  }
 
- TestStore(KvEngine engine, MvccSettings settings) { this(engine, settings, true); }
+  TestStore(KvEngine engine, MvccSettings settings) {
+    this(engine, settings, true);
+  }
 
-/** @param work whether to do the work that the state machine asks for at its start */
-TestStore(KvEngine engine, MvccSettings settings, boolean work) {
- machine = new MvccStateMachine(engine, settings); if (work) { work(); }
+  /**
+   * @param work whether to do the work that the state machine asks for at its start
+   */
+  TestStore(KvEngine engine, MvccSettings settings, boolean work) {
+    machine = new MvccStateMachine(engine, settings);
+    if (work) {
+      work();
+    }
   }
 
   CommandResult apply(Command command) {
     return applyBytes(command.toByteArray());
   }
 
-  CommandResult applyBytes(byte[] command) { return applyBytes(command, true); }
+  CommandResult applyBytes(byte[] command) {
+    return applyBytes(command, true);
+  }
 
- private CommandResult applyBytes(byte[] command, boolean fromClient) {
+  private CommandResult applyBytes(byte[] command, boolean fromClient) {
     try {
       return CommandResult.parseFrom(
           machine
               .apply(
                   List.of(
                       new CommittedEntry(
-                          machine.applied().index() + 1, term, nowMillis, fromClient, List.of(command))))
+                          machine.applied().index() + 1,
+                          term,
+                          nowMillis,
+                          fromClient,
+                          List.of(command))))
               .getFirst()
               .getFirst());
     } catch (InvalidProtocolBufferException e) {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
@@ -178,12 +179,16 @@ public final class BalancerServer implements AutoCloseable {
         WebServer.start(options.http(), application.routes(), application, gate, network, registry);
     closers.push(web::close);
     for (EtcdOptions etcd : options.etcd()) {
+      Optional<BalancerList> balancers =
+          BalancerList.join(cluster.groups(), router, environment, etcd.group(), etcd.clientUrl());
+      balancers.ifPresent(list -> closers.push(list::close));
       EtcdServices services =
           new EtcdServices(
               router,
               etcd.group(),
               cluster.clusterId(),
               etcd.clientUrl(),
+              new RoutedCluster(router, watch, etcd.group(), balancers),
               access,
               environment,
               network.nextLoop(),

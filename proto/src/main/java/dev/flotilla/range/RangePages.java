@@ -22,14 +22,20 @@ import java.util.Optional;
  * </pre>
  */
 public final class RangePages {
+  /** What a key takes in memory beyond its encoded size. */
+  private static final long OBJECT_BYTES = 128;
+
   private final RangeRequest range;
   private final Optional<Comparator<KeyValue>> order;
   private final List<KeyValue> kvs = new ArrayList<>();
   private long count;
   private boolean more;
+  private long bytes;
+  private long limit;
 
   public RangePages(RangeRequest range) {
     this.range = range;
+    this.limit = range.getLimit();
     this.order = RangeOrder.of(range);
   }
 
@@ -46,11 +52,14 @@ public final class RangePages {
   /** Adds a page; returns the request for the next one, if there is one. */
   public Optional<RangeRequest> add(RangePage page) {
     kvs.addAll(page.getResponse().getKvsList());
+    bytes += sizeOf(page.getResponse().getKvsList());
     count += page.getResponse().getCount();
     more |= page.getResponse().getMore();
-    if (range.getLimit() > 0 && kvs.size() > range.getLimit()) {
+    if (limit > 0 && kvs.size() > limit) {
       order.ifPresent(kvs::sort);
-      kvs.subList((int) range.getLimit(), kvs.size()).clear();
+      List<KeyValue> surplus = kvs.subList((int) limit, kvs.size());
+      bytes -= sizeOf(surplus);
+      surplus.clear();
       more = true;
     }
     if (page.getNextKey().isEmpty()) {
@@ -58,11 +67,34 @@ public final class RangePages {
     }
     RangeRequest.Builder next =
         first().toBuilder().setKey(page.getNextKey()).setRevision(page.getRevision());
-    if (order.isEmpty() && range.getLimit() > 0) {
-      next.setLimit(Math.max(1, range.getLimit() - kvs.size()));
+    if (order.isEmpty() && limit > 0) {
+      next.setLimit(Math.max(1, limit - kvs.size()));
       next.setCountOnly(more || range.getCountOnly()); // then only the count is missing
     }
     return Optional.of(next.build());
+  }
+
+  /** Approximate memory of the keys so far. */
+  public long bytes() {
+    return bytes;
+  }
+
+  private static long sizeOf(List<KeyValue> kvs) {
+    return kvs.stream().mapToLong(kv -> OBJECT_BYTES + kv.getSerializedSize()).sum();
+  }
+
+  /**
+   * Lowers the limit to the keys so far, if the range has one and is in key order. Its reader then
+   * finds {@code more} set, and continues after the last key as it does at its own limit.
+   *
+   * @return whether the limit was lowered
+   */
+  public boolean cut() {
+    boolean possible = order.isEmpty() && limit > 0 && !kvs.isEmpty();
+    if (possible) {
+      limit = kvs.size();
+    }
+    return possible;
   }
 
   /** The whole answer, without a header. */

@@ -1,5 +1,9 @@
 package dev.flotilla.client.routing;
 
+import java.util.UUID;
+import dev.flotilla.proto.level.Levels;
+import java.nio.ByteBuffer;
+import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.client.ring.SlotTable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -12,8 +16,12 @@ import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.Status;
 import org.jspecify.annotations.Nullable;
 
-/** A request to a group with one ordered keyspace. */
-record KeyspaceRequest(MvccRequest request) implements GroupRequest<MvccAnswer> {
+/**
+ * A request to a group with one ordered keyspace.
+ *
+ * @param level of the cluster
+ */
+record KeyspaceRequest(MvccRequest request, int level) implements GroupRequest<MvccAnswer> {
   @Override
   public int group(SlotTable slots) {
     return request.group();
@@ -57,7 +65,14 @@ record KeyspaceRequest(MvccRequest request) implements GroupRequest<MvccAnswer> 
         if (identity == null) {
           throw new IllegalArgumentException("a command without an identity could not be retried");
         }
-        yield execute.command().toBuilder()
+        Command.Builder command = execute.command().toBuilder();
+        if (level >= Levels.V0_2) {
+          command.setLevel(level);
+        }
+        if (command.hasGrantLease() && command.getGrantLease().getId() == 0) {
+          command.getGrantLeaseBuilder().setId(leaseId(identity));
+        }
+        yield command
             .setClientIdHigh(identity.clientHigh())
             .setClientIdLow(identity.clientLow())
             .setSeq(identity.seq())
@@ -67,6 +82,21 @@ record KeyspaceRequest(MvccRequest request) implements GroupRequest<MvccAnswer> 
       }
       case MvccRequest.Read read -> read.query().toByteString();
     };
+  }
+
+  /**
+   * A positive id that no cluster has had, not even one that this one was copied from: client ids
+   * are random. Every attempt of the command gets the same one, and it does not reveal the client
+   * id.
+   */
+  private static long leaseId(CallerIdentity identity) {
+    ByteBuffer command =
+        ByteBuffer.allocate(3 * Long.BYTES)
+            .putLong(identity.clientHigh())
+            .putLong(identity.clientLow())
+            .putLong(identity.seq());
+    UUID hash = UUID.nameUUIDFromBytes(command.array());
+    return Math.max(1, (hash.getMostSignificantBits() ^ hash.getLeastSignificantBits()) >>> 1);
   }
 
   @Override

@@ -80,7 +80,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   @Override
   public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions call) {
-    return execute(table.route(request.group()), new KeyspaceRequest(request), call);
+    return execute(
+        table.route(request.group()), new KeyspaceRequest(request, layout().level()), call);
   }
 
   /** The future always completes normally, by the deadline or shortly after. */

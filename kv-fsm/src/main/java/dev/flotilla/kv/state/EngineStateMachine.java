@@ -39,6 +39,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   private boolean failed;
 
+  private boolean reclaimWanted;
+
   /** Loads the state from the engine. Closing the state machine closes the engine. */
   protected EngineStateMachine(KvEngine engine, Function<KvEngine, S> load) {
     this.engine = engine;
@@ -79,6 +81,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   protected abstract byte[] answer(byte[] query, long groupMillis);
 
+  /** Has the engine give back disk space, once the current apply is committed. */
+  protected final void reclaimSpace() {
+    reclaimWanted = true;
+  }
+
   /** Called when the committed state has changed. */
   protected abstract void changed();
 
@@ -115,6 +122,10 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
       throw e;
     }
     changed();
+    if (reclaimWanted) {
+      reclaimWanted = false;
+      engine.reclaimSpace();
+    }
     failed = false;
     return results;
   }

@@ -103,6 +103,7 @@ public final class AccessChanges {
 
   public static UnaryOperator<AccessTable> grantRole(String name, String role) {
     return table -> {
+      var _ = user(table, name, Reason.NO_SUCH_USER);
       requireRole(table, role);
       return changeUser(
               name,

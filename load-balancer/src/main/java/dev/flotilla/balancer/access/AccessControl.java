@@ -26,7 +26,7 @@ public final class AccessControl {
   private final AccessSource source;
   private final @Nullable JwtVerifier jwt;
   private final SecureRandom random = new SecureRandom();
-  private final Sessions sessions = new Sessions(random, System::currentTimeMillis);
+  private final Sessions sessions = new Sessions(System::currentTimeMillis);
 
   /** One thread, so that a brute-force attack uses at most one processor. */
   private final Executor hashing =

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.access;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.proto.access.v1.User;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -10,30 +9,22 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import java.util.random.RandomGenerator;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Stateless session tokens for password logins, signed with a per-process key. A token is valid for
- * one hour and only at this balancer; clients log in again automatically.
+ * Stateless session tokens for password logins. A token is signed with the stored hash of its
+ * user's password, which every balancer knows and no client does. So it is valid at every balancer,
+ * for one hour or until the password changes; clients log in again automatically.
  */
 final class Sessions {
   static final String PREFIX = "session.";
   private static final String ALGORITHM = "HmacSHA256";
   private static final long TTL_MILLIS = Duration.ofHours(1).toMillis();
-  private static final int KEY_BYTES = 32;
 
-  private final SecretKeySpec key;
   private final LongSupplier clockMillis;
 
-  /**
-   * @param random must be secure
-   */
-  Sessions(RandomGenerator random, LongSupplier clockMillis) {
-    byte[] bytes = new byte[KEY_BYTES];
-    random.nextBytes(bytes);
-    this.key = new SecretKeySpec(bytes, ALGORITHM);
+  Sessions(LongSupplier clockMillis) {
     this.clockMillis = clockMillis;
   }
 
@@ -54,11 +45,18 @@ final class Sessions {
     } catch (IllegalArgumentException e) {
       return Optional.empty(); // invalid base64
     }
+    long endMillis = Long.parseLong(parts[1]);
     return rules
         .user(name)
+        .filter(user -> !user.getPassword().getHash().isEmpty())
         .filter(user -> isEqual(signed(parts[0] + "." + parts[1], user), token))
-        .filter(_ -> clockMillis.getAsLong() < Long.parseLong(parts[1]))
-        .map(user -> new Principal(name, Set.of(), user.getPassword().getHash()));
+        .map(user ->
+            new Principal(
+                name,
+                Set.of(),
+                user.getPassword().getHash(),
+                () -> clockMillis.getAsLong() < endMillis))
+        .filter(Principal::isValid);
   }
 
   private static boolean isEqual(String one, String other) {
@@ -69,10 +67,9 @@ final class Sessions {
   private String signed(String content, User user) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(key);
+      mac.init(new SecretKeySpec(user.getPassword().getHash().toByteArray(), ALGORITHM));
       mac.update(content.getBytes(StandardCharsets.UTF_8));
-      ByteString password = user.getPassword().getHash();
-      mac.update(password.asReadOnlyByteBuffer());
+
       return PREFIX + content + "." + encode(mac.doFinal());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java platform has " + ALGORITHM, e);

@@ -43,6 +43,9 @@ public final class Admission implements ServerInterceptor {
   /** Whether the call fails while there is no leader, so that its client tries another address. */
   static final Context.Key<Boolean> NEEDS_LEADER = Context.keyWithDefault("hasleader", false);
 
+  /** Whether the answer is sent as JSON. */
+  public static final Context.Key<Boolean> IN_JSON = Context.keyWithDefault("json", false);
+
   public static final Status REFUSED =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
 
@@ -115,7 +118,10 @@ public final class Admission implements ServerInterceptor {
       Caller caller, boolean unknownToken, MethodDescriptor<?, ?> method) {
     if (unknownToken) {
       gate.audit().logInRefused(caller, "unknown token");
-      return EtcdErrors.invalidToken();
+      // As in etcd, the stream opens and each of its watches is refused. Clients then log in again.
+      return method.getFullMethodName().equals(WatchGrpc.getWatchMethod().getFullMethodName())
+          ? null
+          : EtcdErrors.invalidToken();
     }
     if (gate.permits(caller, MethodLevels.of(method))) {
       return null;

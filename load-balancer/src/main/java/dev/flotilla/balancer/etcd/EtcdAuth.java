@@ -1,11 +1,16 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.proto.etcd.v3.AuthStatusResponse;
+import dev.flotilla.balancer.access.AccessRules;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.access.AccessChangeException;
 import dev.flotilla.balancer.access.AccessChangeException.Reason;
 import dev.flotilla.balancer.access.AccessChanges;
 import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.Level;
+import java.util.function.BiPredicate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.proto.access.v1.AccessTable;
@@ -53,6 +58,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
     methods.unary(AuthGrpc.getAuthenticateMethod(), this::authenticate);
     change(AuthGrpc.getAuthEnableMethod(), _ -> new Change("enable", AccessChanges.enable()));
     methods.unary(AuthGrpc.getAuthDisableMethod(), (_, call) -> disable(call));
+    methods.unary(AuthGrpc.getAuthStatusMethod(), (_, call) -> status(call));
     addUserMethods();
     addRoleMethods();
   }
@@ -80,6 +86,16 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
             }));
   }
 
+  private CompletableFuture<AuthStatusResponse> status(EtcdCall call) {
+    AccessRules rules = access.rules();
+    return rules.isKnown()
+        ? answer(
+            call,
+            CompletableFuture.completedFuture(
+                AuthStatusResponse.newBuilder().setEnabled(!rules.isOpen()).build()))
+        : CompletableFuture.failedFuture(EtcdErrors.noLeader());
+  }
+
   private CompletableFuture<AuthDisableResponse> disable(EtcdCall call) {
     AuthDisableResponse done = AuthDisableResponse.getDefaultInstance();
     return access.rules().isOpen()
@@ -90,8 +106,11 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
   // ---- users ----
 
   private void addUserMethods() {
-    read(AuthGrpc.getUserListMethod(), (_, table) -> users(table));
-    read(AuthGrpc.getUserGetMethod(), (request, table) -> user(table, request.getName()));
+    read(AuthGrpc.getUserListMethod(), (_, _) -> false, (_, table) -> users(table));
+    read(
+        AuthGrpc.getUserGetMethod(),
+        (request, caller) -> request.getName().equals(caller.getName()),
+        (request, table) -> user(table, request.getName()));
     change(AuthGrpc.getUserAddMethod(), this::addUser);
     change(
         AuthGrpc.getUserDeleteMethod(),
@@ -145,8 +164,11 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
   // ---- roles ----
 
   private void addRoleMethods() {
-    read(AuthGrpc.getRoleListMethod(), (_, table) -> roles(table));
-    read(AuthGrpc.getRoleGetMethod(), (request, table) -> role(table, request.getRole()));
+    read(AuthGrpc.getRoleListMethod(), (_, _) -> false, (_, table) -> roles(table));
+    read(
+        AuthGrpc.getRoleGetMethod(),
+        (request, caller) -> caller.getRolesList().contains(request.getRole()),
+        (request, table) -> role(table, request.getRole()));
     change(
         AuthGrpc.getRoleAddMethod(),
         role -> new Change("add-role " + role.getName(), AccessChanges.addRole(role.getName())));
@@ -207,12 +229,34 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
 
   // ---- answers ----
 
-  /** Adds a method that answers from the rules that this balancer knows. */
+  /**
+   * Adds a method that answers from the rules that this balancer knows.
+   *
+   * @param isOwn whether a request is about this user, who may then ask without being an
+   *     administrator
+   */
   private <Q, A extends Message> void read(
-      MethodDescriptor<Q, A> method, BiFunction<Q, AccessTable, A> response) {
+      MethodDescriptor<Q, A> method,
+      BiPredicate<Q, User> isOwn,
+      BiFunction<Q, AccessTable, A> response) {
     methods.unary(
         method,
         (request, call) -> {
+          Permit permit = call.permit();
+          // A certificate or JWT with roles of its own may have the name of an unrelated user.
+          Principal principal = permit.caller().principal();
+          boolean own =
+              principal != null
+                  && principal.roles().isEmpty()
+                  && access
+                      .rules()
+                      .user(principal.user())
+                      .filter(user -> isOwn.test(request, user))
+                      .isPresent();
+          if (!own && !permit.permissions().includes(Level.ADMIN)) {
+            permit.audit().denied(permit.caller(), method.getFullMethodName(), List.of());
+            return CompletableFuture.failedFuture(EtcdErrors.permissionDenied());
+          }
           CompletableFuture<AccessTable> known =
               CompletableFuture.completedFuture(access.rules().table());
           return answer(call, known.thenApply(table -> response.apply(request, table)));

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.access.Principal;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.gate.Permit;
@@ -21,9 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param needsLeader whether the call fails instead of waiting while there is no leader
  */
 record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader) {
-
-  /** A range with a larger answer is refused. Clients read it in parts, with a limit. */
-  private static final int MAX_RANGE_BYTES = 64 << 20;
 
   /** How long an answer waits for memory. */
   private static final long MEMORY_WAIT_NANOS = 5_000_000_000L;
@@ -56,9 +54,10 @@ record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader)
     return deadline == null ? CallOptions.DEFAULT : new CallOptions(leftNanos(), null);
   }
 
-  /** A larger answer is refused at once: its memory could never be reserved. */
-  long maxAnswerBytes() {
-    return Math.min(MAX_RANGE_BYTES, permit.maxAnswerBytes());
+  /** The user who calls; empty without one. */
+  String user() {
+    Principal principal = permit.caller().principal();
+    return principal == null ? "" : principal.user();
   }
 
   /** Waits for memory for a part of the answer. Completes with an error when there is none. */
@@ -73,7 +72,7 @@ record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader)
         });
   }
 
-  private long leftNanos() {
+  long leftNanos() {
     return deadline == null
         ? Long.MAX_VALUE
         : Math.max(1, deadline.timeRemaining(TimeUnit.NANOSECONDS));

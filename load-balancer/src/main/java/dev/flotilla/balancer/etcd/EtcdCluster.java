@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
+import java.util.List;
+import java.util.stream.Stream;
 import dev.flotilla.proto.etcd.v3.ClusterGrpc;
 import dev.flotilla.proto.etcd.v3.Member;
 import dev.flotilla.proto.etcd.v3.MemberListResponse;
@@ -7,39 +9,62 @@ import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import io.grpc.StatusRuntimeException;
 
 /**
- * etcd's Cluster service. It lists this balancer as the only member: clients connect to the listed
+ * etcd's Cluster service. Its members are the live balancers: clients connect to the listed
  * addresses, and the nodes do not serve etcd's API.
  */
-record EtcdCluster(EtcdIdentity identity) {
+record EtcdCluster(EtcdIdentity identity, HostCluster host) {
   private static final String UNSUPPORTED =
       "members are added and removed with the flotilla command";
 
   void addTo(MethodTable methods) {
-    methods.local(ClusterGrpc.getMemberListMethod(), _ -> members());
+    methods.local(ClusterGrpc.getMemberListMethod(), _ -> memberList());
     methods.refuse(ClusterGrpc.getMemberAddMethod(), _ -> EtcdErrors.unsupported(UNSUPPORTED));
     methods.refuse(ClusterGrpc.getMemberRemoveMethod(), request -> refusal(request.getID()));
     methods.refuse(ClusterGrpc.getMemberUpdateMethod(), request -> refusal(request.getID()));
     methods.refuse(ClusterGrpc.getMemberPromoteMethod(), request -> refusal(request.getID()));
   }
 
-  private MemberListResponse members() {
-    return MemberListResponse.newBuilder()
-        .setHeader(
-            ResponseHeader.newBuilder()
-                .setClusterId(identity.clusterId())
-                .setMemberId(identity.memberId()))
-        .addMembers(
-            Member.newBuilder()
-                .setID(identity.memberId())
-                .setName("flotilla")
-                .addPeerURLs(identity.clientUrl())
-                .addClientURLs(identity.clientUrl()))
-        .build();
+  /** In the order of their addresses. */
+  List<EtcdIdentity> members() {
+    return Stream.concat(Stream.of(identity.clientUrl()), host.clientUrls().stream())
+        .distinct()
+        .sorted()
+        .map(url -> EtcdIdentity.of(identity.clusterId(), url))
+        .toList();
+  }
+
+  boolean isMember(long id) {
+    return members().stream().anyMatch(member -> member.memberId() == id);
+  }
+
+  /** No balancer leads, but tools expect all members to name the same one. */
+  long leader() {
+    return members().getFirst().memberId();
+  }
+
+  private MemberListResponse memberList() {
+    MemberListResponse.Builder list =
+        MemberListResponse.newBuilder()
+            .setHeader(
+                ResponseHeader.newBuilder()
+                    .setClusterId(identity.clusterId())
+                    .setMemberId(identity.memberId()));
+    List<EtcdIdentity> members = members();
+    for (EtcdIdentity member : members) {
+      list.addMembers(
+          Member.newBuilder()
+              .setID(member.memberId())
+              .setName(
+                  members.size() == 1
+                      ? "flotilla"
+                      : "flotilla-" + Long.toHexString(member.memberId()))
+              .addPeerURLs(member.clientUrl())
+              .addClientURLs(member.clientUrl()));
+    }
+    return list.build();
   }
 
   private StatusRuntimeException refusal(long member) {
-    return member == identity.memberId()
-        ? EtcdErrors.unsupported(UNSUPPORTED)
-        : EtcdErrors.memberNotFound();
+    return isMember(member) ? EtcdErrors.unsupported(UNSUPPORTED) : EtcdErrors.memberNotFound();
   }
 }

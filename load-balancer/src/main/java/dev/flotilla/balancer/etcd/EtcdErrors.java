@@ -15,6 +15,10 @@ final class EtcdErrors {
     return error(Status.UNAVAILABLE, "no leader");
   }
 
+  static boolean isNoLeader(Throwable error) {
+    return (PREFIX + "no leader").equals(statusOf(error).getDescription());
+  }
+
   /** Also used for a write with an unknown outcome: clients do not retry writes automatically. */
   static StatusRuntimeException timedOut() {
     return error(Status.UNAVAILABLE, "request timed out");
@@ -72,7 +76,7 @@ final class EtcdErrors {
           error(Status.INVALID_ARGUMENT, "too many operations in txn request");
       case STATUS_DUPLICATE_KEY ->
           error(Status.INVALID_ARGUMENT, "duplicate key given in txn request");
-      case STATUS_TOO_LARGE -> error(Status.INVALID_ARGUMENT, "request is too large: " + message);
+      case STATUS_TOO_LARGE -> requestTooLarge();
       case STATUS_LEASE_NOT_FOUND -> error(Status.NOT_FOUND, "requested lease not found");
       case STATUS_LEASE_EXISTS -> error(Status.FAILED_PRECONDITION, "lease already exists");
       case STATUS_LEASE_TTL_TOO_LARGE -> error(Status.OUT_OF_RANGE, "too large lease TTL");

@@ -15,8 +15,12 @@ import java.security.NoSuchAlgorithmException;
 record EtcdIdentity(long clusterId, long memberId, String clientUrl) {
 
   static EtcdIdentity of(String flotillaClusterId, int group, String clientUrl) {
-    String cluster = flotillaClusterId + "/" + group;
-    return new EtcdIdentity(hash(cluster), hash(cluster + "/" + clientUrl), clientUrl);
+    return of(hash(flotillaClusterId + "/" + group), clientUrl);
+  }
+
+  /** Of the balancer at this address; the same whichever balancer is asked. */
+  static EtcdIdentity of(long clusterId, String clientUrl) {
+    return new EtcdIdentity(clusterId, hash(clusterId + "/" + clientUrl), clientUrl);
   }
 
   /** Never 0, which means "no id". */

@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
+import dev.flotilla.proto.etcd.v3.RaiseRevisionResponse;
+import dev.flotilla.proto.etcd.v3.MigrationGrpc;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccRequest;
@@ -17,11 +21,12 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
 import java.util.List;
+import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** etcd's KV service: reads, writes, transactions and compaction. */
-record EtcdKv(EtcdStore store, EventFeed feed) {
+record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim space) {
 
   void addTo(MethodTable methods) {
     methods.unary(KVGrpc.getRangeMethod(), (range, call) -> RangeCall.read(store, call, range));
@@ -29,6 +34,7 @@ record EtcdKv(EtcdStore store, EventFeed feed) {
     methods.unary(KVGrpc.getDeleteRangeMethod(), this::deleteRange);
     methods.unary(KVGrpc.getTxnMethod(), this::txn);
     methods.unary(KVGrpc.getCompactMethod(), this::compact);
+    methods.unary(MigrationGrpc.getRaiseRevisionMethod(), this::raiseRevision);
   }
 
   private CompletableFuture<PutResponse> put(PutRequest request, EtcdCall call) {
@@ -97,7 +103,25 @@ record EtcdKv(EtcdStore store, EventFeed feed) {
     Compact.Builder compact = Compact.newBuilder().setRevision(request.getRevision());
     return feed.reach(request.getRevision())
         .thenCompose(_ -> store.execute(Command.newBuilder().setCompact(compact).build(), call))
+        .thenCompose(answer ->
+            request.getPhysical()
+                ? space.awaitRemoval(call).thenApply(_ -> answer)
+                : CompletableFuture.completedFuture(answer))
         .thenApply(
             answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build());
+  }
+
+  private CompletableFuture<RaiseRevisionResponse> raiseRevision(
+      RaiseRevision request, EtcdCall call) {
+    if (cluster.level() < Levels.V0_2) {
+      return CompletableFuture.failedFuture(
+          EtcdErrors.error(
+              Status.FAILED_PRECONDITION,
+              "this needs a cluster at level 3; run flotilla upgrade finalize"));
+    }
+    return store
+        .execute(Command.newBuilder().setRaiseRevision(request).build(), call)
+        .thenApply(
+            answer -> RaiseRevisionResponse.newBuilder().setHeader(store.header(answer)).build());
   }
 }

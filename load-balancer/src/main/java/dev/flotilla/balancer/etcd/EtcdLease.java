@@ -79,6 +79,7 @@ final class EtcdLease {
         .read(Query.newBuilder().setLease(from).build(), call)
         .thenCompose(answer -> {
           LeaseInfo lease = answer.result().getLease();
+          LeaseRights.requireOwner(call, lease);
           response
               .setHeader(store.header(answer))
               .setTTL(lease.getGrantedSeconds() == 0 ? -1 : lease.getRemainingSeconds())
@@ -100,12 +101,37 @@ final class EtcdLease {
         .thenCompose(answer -> {
           LeasePage page = answer.result().getLeases();
           response.setHeader(store.header(answer));
-          page.getIdsList().forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
-          if (!page.getMore()) {
-            return CompletableFuture.completedFuture(response.build());
-          }
-          from.setAfter(true).setAfterId(page.getIdsList().getLast());
-          return call.reserve(PAGE_BYTES).thenCompose(_ -> list(call, from, response));
+          return addOwn(call, page, response)
+              .thenCompose(_ -> {
+                if (!page.getMore()) {
+                  return CompletableFuture.completedFuture(response.build());
+                }
+                from.setAfter(true).setAfterId(page.getIdsList().getLast());
+                return call.reserve(PAGE_BYTES).thenCompose(_ -> list(call, from, response));
+              });
         });
+  }
+
+  /** Each lease without an owner costs a read, unless the caller may use all leases. */
+  private CompletableFuture<?> addOwn(
+      EtcdCall call, LeasePage page, LeaseLeasesResponse.Builder response) {
+    boolean all = LeaseRights.mayUseAll(call);
+    CompletableFuture<?> added = CompletableFuture.completedFuture(true);
+    for (int i = 0; i < page.getIdsCount(); i++) {
+      long id = page.getIds(i);
+      String owner = i < page.getOwnersCount() ? page.getOwners(i) : "";
+      added =
+          added
+              .thenCompose(_ ->
+                  all || !owner.isEmpty()
+                      ? CompletableFuture.completedFuture(all || owner.equals(call.user()))
+                      : LeaseRights.isOwn(store, call, id))
+              .thenAccept(own -> {
+                if (own) {
+                  response.addLeases(LeaseStatus.newBuilder().setID(id));
+                }
+              });
+    }
+    return added;
   }
 }

@@ -1,5 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
+import java.util.List;
+import dev.flotilla.proto.etcd.v3.AlarmType;
+import dev.flotilla.proto.etcd.v3.AlarmMember;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.AlarmRequest;
@@ -13,8 +16,8 @@ import dev.flotilla.proto.mvcc.v1.Status;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** etcd's Maintenance service: status, hashes and alarms. */
-record EtcdMaintenance(EtcdStore store) {
+/** etcd's Maintenance service: status, hashes, alarms and defragmentation. */
+record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaim space) {
 
   void addTo(MethodTable methods) {
     methods.unary(MaintenanceGrpc.getStatusMethod(), (_, call) -> readStatus(call::options));
@@ -25,9 +28,11 @@ record EtcdMaintenance(EtcdStore store) {
         MaintenanceGrpc.getHashKVMethod(),
         (request, call) ->
             store.state(call.options()).thenApply(state -> hashAt(request.getRevision(), state)));
-    methods.local(MaintenanceGrpc.getAlarmMethod(), EtcdMaintenance::alarm);
-    methods.local(
-        MaintenanceGrpc.getDefragmentMethod(), _ -> DefragmentResponse.getDefaultInstance());
+    methods.local(MaintenanceGrpc.getAlarmMethod(), this::alarm);
+    methods.unary(
+        MaintenanceGrpc.getDefragmentMethod(),
+        (_, call) ->
+            space.defragment(call).thenApply(_ -> DefragmentResponse.getDefaultInstance()));
     // etcd sends its own database file, which only an etcd can restore.
     methods.refuse(
         MaintenanceGrpc.getSnapshotMethod(),
@@ -35,7 +40,7 @@ record EtcdMaintenance(EtcdStore store) {
     methods.refuse(
         MaintenanceGrpc.getMoveLeaderMethod(),
         request ->
-            request.getTargetID() == store.identity().memberId()
+            cluster.isMember(request.getTargetID())
                 ? EtcdErrors.unsupported("leadership is moved with the flotilla command")
                 : EtcdErrors.memberNotFound());
   }
@@ -44,7 +49,7 @@ record EtcdMaintenance(EtcdStore store) {
   CompletableFuture<StatusResponse> readStatus(Supplier<CallOptions> options) {
     return store
         .state(options.get())
-        .thenApply(state -> status(state).setLeader(store.identity().memberId()).build())
+        .thenApply(state -> status(state).setLeader(cluster.leader()).build())
         .exceptionallyCompose(error ->
             store
                 .staleState(options.get())
@@ -58,21 +63,41 @@ record EtcdMaintenance(EtcdStore store) {
     // JSON omits a size of 0, which clients treat as an error.
     long bytes = Math.max(1, state.result().getState().getBytes());
     return StatusResponse.newBuilder()
+        .addAllErrors(
+            alarms().stream()
+                .map(alarm ->
+                    "memberID:" + Long.toUnsignedString(alarm.getMemberID()) + " alarm:NOSPACE ")
+                .toList())
         .setHeader(store.header(state))
         .setVersion(EtcdServices.VERSION)
-        .setDbSize(bytes)
+        .setDbSize(Math.max(bytes, state.result().getState().getDiskBytes()))
         .setDbSizeInUse(bytes)
         .setRaftIndex(state.index())
         .setRaftAppliedIndex(state.index())
         .setRaftTerm(state.term());
   }
 
-  /** There are no alarms. A full disk is reported as an error on each write. */
-  private static AlarmResponse alarm(AlarmRequest request) {
+  /**
+   * The only alarm is a full disk. It ends by itself when there is room, so disarming ends none.
+   */
+  private AlarmResponse alarm(AlarmRequest request) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
-      throw EtcdErrors.unsupported("this store has no alarms");
+      throw EtcdErrors.unsupported("alarms cannot be raised by hand");
     }
-    return AlarmResponse.getDefaultInstance();
+    boolean asked =
+        request.getAction() == AlarmRequest.AlarmAction.GET
+            && request.getAlarm() != AlarmType.CORRUPT;
+    return AlarmResponse.newBuilder().addAllAlarms(asked ? alarms() : List.of()).build();
+  }
+
+  private List<AlarmMember> alarms() {
+    return cluster.host().isDiskFull()
+        ? List.of(
+            AlarmMember.newBuilder()
+                .setMemberID(cluster.leader())
+                .setAlarm(AlarmType.NOSPACE)
+                .build())
+        : List.of();
   }
 
   private HashResponse hashAll(MvccAnswer.Read state) {

@@ -28,13 +28,14 @@ public final class EtcdServices implements AutoCloseable {
    * The etcd version reported to clients. Some clients require it for progress requests, which
    * older versions answered too early.
    */
-  public static final String VERSION = "3.4.31";
+  public static final String VERSION = "3.5.13";
 
   /** How long closing waits for the keys of lock waiters to be deleted. */
   private static final int CLOSE_SECONDS = 1;
 
   private final EtcdMaintenance maintenance;
   private final OpenCalls calls;
+  private final HostCluster host;
   private final LockQueues queues;
   private final List<ServerServiceDefinition> definitions;
 
@@ -51,6 +52,7 @@ public final class EtcdServices implements AutoCloseable {
       int group,
       String clusterId,
       String clientUrl,
+      HostCluster host,
       AccessControl access,
       RouterEnvironment environment,
       Executor loop,
@@ -58,13 +60,16 @@ public final class EtcdServices implements AutoCloseable {
     EtcdStore store = new EtcdStore(service, group, EtcdIdentity.of(clusterId, group, clientUrl));
     this.calls = new OpenCalls(store, new TaskLoop(loop, environment));
     this.queues = new LockQueues(calls);
-    this.maintenance = new EtcdMaintenance(store);
+    this.host = host;
+    EtcdCluster cluster = new EtcdCluster(store.identity(), host);
+    SpaceReclaim space = new SpaceReclaim(store, host, environment.timer());
+    this.maintenance = new EtcdMaintenance(store, cluster, space);
     MethodTable methods = new MethodTable();
-    new EtcdKv(store, calls.feed).addTo(methods);
+    new EtcdKv(store, calls.feed, host, space).addTo(methods);
     methods.stream(WatchGrpc.getWatchMethod(), client -> watch(client, network));
     new EtcdLease(calls).addTo(methods);
     new EtcdLocks(queues).addTo(methods);
-    new EtcdCluster(store.identity()).addTo(methods);
+    cluster.addTo(methods);
     maintenance.addTo(methods);
     new EtcdAuth(store, access, methods).addMethods();
     EtcdHealth.addTo(methods);
@@ -82,6 +87,16 @@ public final class EtcdServices implements AutoCloseable {
     RangeRequest.Builder key = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health"));
     Query query = Query.newBuilder().setRange(key.setKeysOnly(true)).build();
     return calls.store.read(query, CallOptions.DEFAULT).handle((_, failure) -> failure == null);
+  }
+
+  /** Whether any replica answers a read. */
+  public CompletableFuture<Boolean> answersStaleReads() {
+    return calls.store.staleState(CallOptions.DEFAULT).handle((_, failure) -> failure == null);
+  }
+
+  /** Whether writes are refused because a disk is full. */
+  public boolean isDiskFull() {
+    return host.isDiskFull();
   }
 
   public CompletableFuture<StatusResponse> status() {

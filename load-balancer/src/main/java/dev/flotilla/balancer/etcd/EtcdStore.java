@@ -25,7 +25,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
   private static final Query STATE =
-      Query.newBuilder().setState(GetState.getDefaultInstance()).build();
+      Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
 
   CompletableFuture<MvccAnswer.Executed> execute(Command command, CallOptions options) {
     if (command.getSerializedSize() > MAX_REQUEST_BYTES) {
@@ -53,7 +53,13 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   }
 
   CompletableFuture<MvccAnswer.Executed> execute(Command command, EtcdCall call) {
-    return authorise(command, call).thenCompose(_ -> execute(command, call.options()));
+    Command owned =
+        command.hasGrantLease()
+            ? command.toBuilder()
+                .setGrantLease(command.getGrantLease().toBuilder().setOwner(call.user()))
+                .build()
+            : command;
+    return authorise(owned, call).thenCompose(_ -> execute(owned, call.options()));
   }
 
   CompletableFuture<MvccAnswer.Executed> execute(TxnRequest txn, EtcdCall call) {

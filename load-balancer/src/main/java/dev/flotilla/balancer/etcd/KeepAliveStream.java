@@ -1,9 +1,15 @@
 package dev.flotilla.balancer.etcd;
 
+import java.util.Deque;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
 import io.grpc.Status;
+import java.util.SequencedSet;
 import io.grpc.stub.StreamObserver;
 
 /**
@@ -15,7 +21,16 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   /** Maximum number of unanswered renewals per stream. */
   private static final int MAX_STREAM_RENEWALS = 1_000;
 
+  /** How many leases a stream remembers as its caller's own. Each other one costs a read. */
+  private static final int MAX_REMEMBERED = 1_000;
+
   private final LeaseRenewals renewals;
+  private final Deque<Long> waiting = new ArrayDeque<>();
+  private final SequencedSet<Long> own = new LinkedHashSet<>();
+
+  /** Whether the owner of a lease is being read. */
+  private boolean checking;
+
   private int unanswered;
 
   /** Flow-control credits held back until the client reads more responses. */
@@ -41,17 +56,61 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
         fail(EtcdErrors.invalidToken().getStatus());
       } else if (!ended) {
         unanswered++;
+        waiting.add(lease);
+        renewWaiting();
+      }
+    });
+  }
+
+  /**
+   * Another user's lease is answered like one that does not exist, so the stream's others go on.
+   */
+  private void renewWaiting() {
+    while (!checking && !ended && !waiting.isEmpty()) {
+      long lease = waiting.remove();
+      if (LeaseRights.mayUseAll(call) || own.contains(lease)) {
+        renew(lease, true);
+      } else {
+        checking = true;
+        loop.whenDone(
+            LeaseRights.isOwn(store, call, lease), (isOwn, error) -> checked(lease, isOwn, error));
+      }
+    }
+  }
+
+  private void checked(long lease, @Nullable Boolean isOwn, @Nullable Throwable error) {
+    checking = false;
+    if (error != null) {
+      fail(EtcdErrors.statusOf(error));
+      return;
+    }
+    boolean permitted = Objects.requireNonNull(isOwn);
+    if (permitted && own.add(lease) && own.size() > MAX_REMEMBERED) {
+      own.removeFirst();
+    }
+    renew(lease, permitted);
+    renewWaiting();
+  }
+
+  private void renew(long lease, boolean permitted) {
+    // No lease has the id 0. Renewing it keeps the answers in order.
+    var _ =
         renewals
-            .renew(lease)
+            .renew(permitted ? lease : 0)
             .whenComplete((answer, error) -> {
               if (error != null) {
                 fail(EtcdErrors.statusOf(error));
               } else if (!ended) {
-                answer(answer);
+                answer(answer.toBuilder().setID(lease).build());
               }
             });
-      }
-    });
+  }
+
+  @Override
+  void tick(long nowNanos) {
+    if (!call.permit().permissions().includes(Level.USER)) {
+      fail(EtcdErrors.invalidToken().getStatus());
+    }
   }
 
   private void answer(LeaseKeepAliveResponse answer) {

@@ -14,8 +14,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Revoking a lease or attaching a key to it requires write permission for all its keys, as in etcd.
- * The check runs before the command, so it misses keys attached in between.
+ * Who may use a lease. A user who may write all keys may use all leases. Other users see, renew and
+ * revoke only their own; a lease without an owner is theirs if they may write all its keys.
+ *
+ * <p>Revoking a lease or attaching a key to it always requires write permission for all its keys,
+ * as in etcd. The check runs before the command, so it misses keys attached in between.
  */
 final class LeaseRights {
   /** Each lease of a command costs a read. */
@@ -25,7 +28,7 @@ final class LeaseRights {
 
   static CompletableFuture<?> check(EtcdStore store, EtcdCall call, Command command) {
     CompletableFuture<?> checked = CompletableFuture.completedFuture(true);
-    if (call.permit().permissions().mayWrite(KeyInterval.ALL)) {
+    if (mayUseAll(call)) {
       return checked;
     }
     Set<Long> leases = new HashSet<>();
@@ -36,9 +39,48 @@ final class LeaseRights {
       return CompletableFuture.failedFuture(EtcdErrors.requestTooLarge());
     }
     for (long lease : leases) {
-      checked = checked.thenCompose(_ -> checkKeys(store, call, lease, ByteString.EMPTY));
+      checked =
+          checked.thenCompose(
+              _ -> checkKeys(store, call, lease, command.hasRevokeLease(), ByteString.EMPTY));
     }
     return checked;
+  }
+
+  static boolean mayUseAll(EtcdCall call) {
+    return call.permit().permissions().mayWrite(KeyInterval.ALL);
+  }
+
+  /** Throws if the lease is another user's. */
+  static void requireOwner(EtcdCall call, LeaseInfo lease) {
+    if (!mayUseAll(call) && !lease.getOwner().isEmpty() && !lease.getOwner().equals(call.user())) {
+      call.permit().audit().denied(call.permit().caller(), "lease", List.of());
+      throw EtcdErrors.permissionDenied();
+    }
+  }
+
+  /** Whether the lease is the caller's own. Reads it. */
+  static CompletableFuture<Boolean> isOwn(EtcdStore store, EtcdCall call, long lease) {
+    return isOwn(store, call, GetLease.newBuilder().setId(lease).setKeys(true));
+  }
+
+  private static CompletableFuture<Boolean> isOwn(
+      EtcdStore store, EtcdCall call, GetLease.Builder get) {
+    return store
+        .read(Query.newBuilder().setLease(get).build(), call.options())
+        .thenCompose(answer -> {
+          LeaseInfo page = answer.result().getLease();
+          if (page.getGrantedSeconds() == 0 || !page.getOwner().isEmpty()) {
+            return CompletableFuture.completedFuture(
+                page.getGrantedSeconds() > 0 && page.getOwner().equals(call.user()));
+          }
+          boolean mayWrite =
+              page.getKeysList().stream()
+                  .map(KeyInterval::ofKey)
+                  .allMatch(call.permit().permissions()::mayWrite);
+          return mayWrite && page.getMore()
+              ? isOwn(store, call, get.setAfterKey(page.getKeysList().getLast()))
+              : CompletableFuture.completedFuture(mayWrite);
+        });
   }
 
   private static void addLeases(TxnRequest txn, Set<Long> leases) {
@@ -51,15 +93,18 @@ final class LeaseRights {
   }
 
   private static CompletableFuture<Boolean> checkKeys(
-      EtcdStore store, EtcdCall call, long lease, ByteString afterKey) {
+      EtcdStore store, EtcdCall call, long lease, boolean mustOwn, ByteString afterKey) {
     GetLease.Builder get = GetLease.newBuilder().setId(lease).setKeys(true).setAfterKey(afterKey);
     return store
         .read(Query.newBuilder().setLease(get).build(), call.options())
         .thenCompose(answer -> {
           LeaseInfo page = answer.result().getLease();
+          if (mustOwn) {
+            requireOwner(call, page);
+          }
           call.requireLeased(page.getKeysList(), call.permit().permissions()::mayWrite);
           return page.getMore()
-              ? checkKeys(store, call, lease, page.getKeysList().getLast())
+              ? checkKeys(store, call, lease, mustOwn, page.getKeysList().getLast())
               : CompletableFuture.completedFuture(true);
         });
   }

@@ -30,10 +30,21 @@ public final class MethodLevels {
   /** Methods that require a lower level than their service. */
   private static final Map<String, Level> BY_METHOD =
       Map.of(
-          AuthGrpc.getAuthenticateMethod().getFullMethodName(), Level.ANYONE,
-          ClusterGrpc.getMemberListMethod().getFullMethodName(), Level.USER,
-          MaintenanceGrpc.getStatusMethod().getFullMethodName(), Level.USER,
-          MaintenanceGrpc.getAlarmMethod().getFullMethodName(), Level.USER);
+          AuthGrpc.getAuthenticateMethod().getFullMethodName(),
+          Level.ANYONE,
+          AuthGrpc.getAuthStatusMethod().getFullMethodName(),
+          Level.ANYONE,
+          // These two answer a user about that user and their roles only.
+          AuthGrpc.getUserGetMethod().getFullMethodName(),
+          Level.USER,
+          AuthGrpc.getRoleGetMethod().getFullMethodName(),
+          Level.USER,
+          ClusterGrpc.getMemberListMethod().getFullMethodName(),
+          Level.ANYONE,
+          MaintenanceGrpc.getStatusMethod().getFullMethodName(),
+          Level.USER,
+          MaintenanceGrpc.getAlarmMethod().getFullMethodName(),
+          Level.USER);
 
   private MethodLevels() {}
 

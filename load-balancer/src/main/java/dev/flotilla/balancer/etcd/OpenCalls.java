@@ -16,12 +16,16 @@ final class OpenCalls {
   private static final long TICK_NANOS = 1_000_000_000L;
   private static final CallOptions LEADER_CHECK = new CallOptions(3 * TICK_NANOS, null);
 
+  /** A leader that is only busy also lets a check time out, so one timeout proves nothing. */
+  private static final int MAX_TIMEOUTS = 3;
+
   final EtcdStore store;
   final EventFeed feed;
   final TaskLoop loop;
   private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
   private boolean ticking;
   private boolean checking;
+  private int failedChecks;
   private boolean closed;
 
   OpenCalls(EtcdStore store, TaskLoop loop) {
@@ -52,14 +56,26 @@ final class OpenCalls {
       return;
     }
     long now = loop.nanoTime();
-    List.copyOf(calls).forEach(call -> call.tick(now));
+    for (OpenCall<?> open : List.copyOf(calls)) {
+      if (open.call.permit().caller().hasExpired()) {
+        // On UNAVAILABLE a client reconnects, logs in again and resumes.
+        open.fail(
+            Status.UNAVAILABLE.withDescription(
+                EtcdErrors.invalidToken().getStatus().getDescription()));
+      } else {
+        open.tick(now);
+      }
+    }
     if (!checking && calls.stream().anyMatch(OpenCall::needsLeader)) {
       checking = true;
       loop.whenDone(
           store.state(LEADER_CHECK),
           (_, error) -> {
             checking = false;
-            if (error != null && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE) {
+            boolean unavailable =
+                error != null && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE;
+            failedChecks = unavailable ? failedChecks + 1 : 0;
+            if (error != null && (EtcdErrors.isNoLeader(error) || failedChecks >= MAX_TIMEOUTS)) {
               List.copyOf(calls).stream()
                   .filter(OpenCall::needsLeader)
                   .forEach(call -> call.fail(EtcdErrors.noLeader().getStatus()));

@@ -1,11 +1,12 @@
 package dev.flotilla.balancer.etcd;
 
+import java.util.function.Supplier;
+import dev.flotilla.balancer.gate.AnswerMemory;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.mvcc.v1.Query;
-import dev.flotilla.proto.mvcc.v1.RangePage;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
@@ -16,7 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a range in pages, all at one revision, each with memory reserved for it. */
+/** Reads a range in pages, all at one revision, with memory reserved for them. */
 final class RangeCall {
   /** Size limit of a page. Its last value may exceed the limit. */
   private static final int PAGE_BYTES = 1 << 20;
@@ -24,14 +25,21 @@ final class RangeCall {
   /** Size limit of the first page, which needs no memory reservation. Most ranges fit in it. */
   private static final int SMALL_BYTES = 16 << 10;
 
+  /** Base64, and the buffers in which the text grows, make an answer in JSON this much larger. */
+  private static final int JSON_FACTOR = 4;
+
+  /** An answer of this size is possible in JSON too, however little memory there is. */
+  private static final int MIN_ANSWER_BYTES = 16 << 20;
+
+  private static final long MAX_WAIT_NANOS = 60_000_000_000L;
   private static final int MAX_ATTEMPTS = 3;
 
   private final EtcdStore store;
   private final EtcdCall call;
   private final RangeRequest range;
-  private final RangePages pages;
-  private long bytes;
-  private long reservedBytes;
+  private final AnswerMemory memory;
+  private final int factor = Admission.IN_JSON.get() ? JSON_FACTOR : 1;
+  private RangePages pages;
 
   /** The header of the first page, which fixes the revision of the whole response. */
   private @Nullable ResponseHeader header;
@@ -42,6 +50,7 @@ final class RangeCall {
     this.store = store;
     this.call = call;
     this.range = range;
+    this.memory = call.permit().answerMemory();
     this.pages = new RangePages(range);
   }
 
@@ -50,24 +59,29 @@ final class RangeCall {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(Status.INVALID_ARGUMENT, "invalid sort option"));
     }
-    return read(store, call, range, MAX_ATTEMPTS);
+    RangeCall reading = new RangeCall(store, call, range);
+    return reading.attempt(MAX_ATTEMPTS).whenComplete((_, _) -> reading.memory.finish());
   }
 
   /** Restarts a read of the current state if its revision is compacted between two pages. */
-  private static CompletableFuture<RangeResponse> read(
-      EtcdStore store, EtcdCall call, RangeRequest range, int attemptsLeft) {
-    RangeCall reading = new RangeCall(store, call, range);
-    return reading
-        .next(reading.pages.first())
+  private CompletableFuture<RangeResponse> attempt(int attemptsLeft) {
+    return next(pages.first())
         .exceptionallyCompose(error -> {
           boolean compacted =
-              reading.header != null
+              header != null
                   && range.getRevision() <= 0
                   && EtcdErrors.statusOf(error).getCode() == Status.Code.OUT_OF_RANGE;
-          return compacted && attemptsLeft > 1
-              ? read(store, call, range, attemptsLeft - 1)
-              : CompletableFuture.failedFuture(error);
+          if (!compacted || attemptsLeft == 1) {
+            return CompletableFuture.failedFuture(error);
+          }
+          dropPages();
+          return attempt(attemptsLeft - 1);
         });
+  }
+
+  private void dropPages() {
+    pages = new RangePages(range);
+    header = null;
   }
 
   private CompletableFuture<RangeResponse> next(RangeRequest request) {
@@ -75,7 +89,7 @@ final class RangeCall {
         range.getSerializable() ? Consistency.STALE : Consistency.LINEARIZABLE;
     // Another replica may answer the next page. It must have reached the revision of the first.
     long minIndex = range.getSerializable() ? index : 0;
-    boolean large = header != null;
+    boolean large = header != null && !request.getCountOnly();
     Query query =
         Query.newBuilder().setRange(request).setPageBytes(large ? PAGE_BYTES : SMALL_BYTES).build();
     return store
@@ -88,26 +102,33 @@ final class RangeCall {
       header = store.header(answer);
       index = answer.index();
     }
-    RangePage page = answer.result().getRange();
-    Optional<RangeRequest> more = pages.add(page);
-    bytes += page.getSerializedSize();
-    long wanted = bytes + (more.isPresent() ? PAGE_BYTES : 0);
-    if (wanted > call.maxAnswerBytes()) {
+    Optional<RangeRequest> more = pages.add(answer.result().getRange());
+    long maxBytes = Math.max(MIN_ANSWER_BYTES, memory.maxBytes() / factor);
+    if (pages.bytes() + PAGE_BYTES > maxBytes && !pages.cut() && pages.bytes() > maxBytes) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(
               Status.RESOURCE_EXHAUSTED,
-              "the answer has more than "
-                  + (call.maxAnswerBytes() - PAGE_BYTES)
-                  + " bytes; use a limit"));
+              "the answer has more than " + maxBytes + " bytes; use a limit"));
     }
-    long needed = wanted - reservedBytes;
-    if (more.isEmpty() && (bytes <= SMALL_BYTES || needed <= 0)) {
-      return CompletableFuture.completedFuture(response());
+    long wanted = pages.bytes() + (more.isEmpty() || more.get().getCountOnly() ? 0 : PAGE_BYTES);
+    long waitNanos = Math.min(call.leftNanos(), MAX_WAIT_NANOS);
+    CompletableFuture<Boolean> reserved =
+        wanted <= SMALL_BYTES
+            ? CompletableFuture.completedFuture(true)
+            : memory.growTo(Math.min(wanted * factor, memory.maxBytes()), waitNanos);
+    if (reserved == null) {
+      dropPages();
+      return once(memory.awaitTurn(waitNanos), () -> next(pages.first()));
     }
-    reservedBytes += needed;
-    return call.reserve((int) needed)
-        .thenCompose(reserved ->
-            more.map(this::next).orElseGet(() -> CompletableFuture.completedFuture(response())));
+    return once(
+        reserved,
+        () -> more.map(this::next).orElseGet(() -> CompletableFuture.completedFuture(response())));
+  }
+
+  private static CompletableFuture<RangeResponse> once(
+      CompletableFuture<Boolean> granted, Supplier<CompletableFuture<RangeResponse>> then) {
+    return granted.thenCompose(inTime ->
+        inTime ? then.get() : CompletableFuture.failedFuture(EtcdErrors.tooManyRequests()));
   }
 
   private RangeResponse response() {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.access.Level;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.balancer.watch.Watcher;
@@ -38,6 +39,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private static final String PERMISSION_DENIED =
       "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
+  /** etcd's exact text, on which clients log in again. */
+  private static final String INVALID_TOKEN =
+      "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
+
+  /** Seconds that a stream stays open for a client that has not logged in. */
+  private static final int MAX_ANONYMOUS_TICKS = 10;
+
   /** The watch id of responses that belong to no single watch. */
   private static final long NO_WATCH = -1;
 
@@ -61,6 +69,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** The revision that all watches must have reached for the next progress message; 0 = none. */
   private long progressRevision;
 
+  /** The highest revision that a message of this stream has named. */
+  private long sentRevision;
+
+  private int anonymousTicks;
   private boolean progressAsked;
   private boolean progressAskedAgain;
 
@@ -99,6 +111,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
     @Override
     protected boolean take(List<Event> events, long upTo) {
+      if (call.permit().caller().hasExpired()) {
+        fail(EtcdErrors.invalidToken().getStatus());
+        return true;
+      }
       if (!isPermitted()) {
         cancel(this, PERMISSION_DENIED);
         return true;
@@ -110,6 +126,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         if (!reserveMemory(response.getSerializedSize())) {
           return false;
         }
+        sentRevision = Math.max(sentRevision, upTo);
         if (request.getFragment() && response.getSerializedSize() > EtcdStore.MAX_REQUEST_BYTES) {
           sendFragments(response);
         } else {
@@ -191,7 +208,21 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
+  private boolean isAnonymous() {
+    return call.permit().caller().principal() == null
+        && !call.permit().permissions().includes(Level.USER);
+  }
+
   private void create(WatchCreateRequest received) {
+    if (isAnonymous()) {
+      loop.execute(() -> {
+        if (!ended) {
+          refuse(store.header(0, 0), INVALID_TOKEN);
+          requestNext();
+        }
+      });
+      return;
+    }
     WatchCreateRequest request =
         received.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
     Consumer<MvccAnswer.Read> answer =
@@ -241,6 +272,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         request.getStartRevision() == 0 ? header.getRevision() + 1 : request.getStartRevision();
     Watch watch = new Watch(id(request), request, interval, start);
     watches.put(watch.id, watch);
+    sentRevision = Math.max(sentRevision, header.getRevision());
     client.onNext(
         WatchResponse.newBuilder().setHeader(header).setWatchId(watch.id).setCreated(true).build());
     feed.add(watch, now);
@@ -369,11 +401,17 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private void checkProgress() {
-    if (!watches.values().stream().allMatch(watch -> feed.hasSeen(watch, progressRevision))) {
+    // A client resumes after this revision, so it must not lie before an event or a watch's start.
+    long reached = Math.max(progressRevision, sentRevision);
+    long revision =
+        watches.values().stream().mapToLong(watch -> watch.next() - 1).reduce(reached, Math::max);
+    boolean exists = revision <= Math.max(reached, feed.nextRevision() - 1);
+    if (!exists || !watches.values().stream().allMatch(watch -> feed.hasSeen(watch, revision))) {
       return;
     }
     feed.ignore(progressCheck);
-    client.onNext(response(NO_WATCH, progressRevision).build());
+    sentRevision = revision;
+    client.onNext(response(NO_WATCH, revision).build());
     progressAsked = false;
     if (progressAskedAgain) {
       progressAskedAgain = false;
@@ -384,6 +422,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** Cancels watches that lost their permission, and sends requested progress notifications. */
   @Override
   void tick(long nowNanos) {
+    if (isAnonymous() && ++anonymousTicks > MAX_ANONYMOUS_TICKS) {
+      fail(EtcdErrors.invalidToken().getStatus());
+      return;
+    }
     for (Watch watch : List.copyOf(watches.values())) {
       if (!watch.isPermitted()) {
         cancel(watch, PERMISSION_DENIED);
@@ -393,8 +435,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
       } else if (watch.request.getProgressNotify()
           && nowNanos - watch.quietSinceNanos >= PROGRESS_NANOS
           && watch.isLive()
+          && feed.nextRevision() >= watch.next()
           && client.isReady()) {
         watch.quiet = false;
+        sentRevision = Math.max(sentRevision, feed.nextRevision() - 1);
         client.onNext(response(watch.id, feed.nextRevision() - 1).build());
       }
     }

@@ -28,9 +28,9 @@
  *
  * <ul>
  *   <li>Snapshots: they are etcd's own database file, which only an etcd can restore.
- *   <li>Alarms.
- *   <li>Changes of members and of the leader: the flotilla command makes them. Clients see one
- *       member, this balancer.
+ *   <li>Alarms raised by hand.
+ *   <li>Changes of members and of the leader: the flotilla command makes them. Clients see the live
+ *       balancers as members.
  *   <li>{@code HashKV} of older revisions.
  * </ul>
  *

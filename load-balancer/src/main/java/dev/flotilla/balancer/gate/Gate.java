@@ -23,6 +23,9 @@ public final class Gate {
   /** The minimum memory quota per caller. It fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 16 << 20;
 
+  /** A large answer is also copied to direct memory, which does not grow with the heap. */
+  private static final long MAX_LARGE_BYTES = 128 << 20;
+
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
   final KvService service;
@@ -32,6 +35,12 @@ public final class Gate {
 
   /** Apart from {@link #memory}, so that a burst of large values refuses no watch. */
   final MemoryBudget watchMemory;
+
+  /** Answers too large for a caller's share of {@link #memory}. One caller may take all of it. */
+  final MemoryBudget largeMemory;
+
+  /** Has room for one permit: the one whose large answer may grow. */
+  final MemoryBudget largeTurn = new MemoryBudget(1, 1);
 
   final BulkPacer pacer = new BulkPacer(System::nanoTime);
   private final GateLimits limits;
@@ -58,6 +67,8 @@ public final class Gate {
     this.requests = new RequestBudget(limits.maxOperations());
     this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
     this.watchMemory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
+    long largeBytes = Math.clamp(limits.maxMemoryBytes(), MIN_SHARE_BYTES, MAX_LARGE_BYTES);
+    this.largeMemory = new MemoryBudget(largeBytes, largeBytes);
     Gauge.builder("flotilla_balancer_in_flight", requests, RequestBudget::operations)
         .description("Operations in flight.")
         .register(registry);
@@ -75,7 +86,7 @@ public final class Gate {
 
   /** Memory of large requests and responses in flight, and of watches. */
   public long memoryBytes() {
-    return memory.usedBytes() + watchMemory.usedBytes();
+    return memory.usedBytes() + watchMemory.usedBytes() + largeMemory.usedBytes();
   }
 
   public AccessControl access() {

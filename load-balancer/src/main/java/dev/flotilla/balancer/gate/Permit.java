@@ -26,6 +26,8 @@ public final class Permit implements AutoCloseable {
   private final Caller caller;
   private final Reservation bodies;
   private final Reservation watches;
+  private final Reservation largeAnswers;
+  private final Reservation largeTurn;
 
   /** Null = not counted, for example because the permit of its batch is. */
   private @Nullable RequestKind counted;
@@ -38,6 +40,8 @@ public final class Permit implements AutoCloseable {
     this.caller = caller;
     this.bodies = new Reservation(gate.memory, caller.usage);
     this.watches = new Reservation(gate.watchMemory, caller.usage);
+    this.largeAnswers = new Reservation(gate.largeMemory, caller.usage);
+    this.largeTurn = new Reservation(gate.largeTurn, caller.usage);
   }
 
   // ---- requests in flight ----
@@ -101,16 +105,12 @@ public final class Permit implements AutoCloseable {
    * @return whether the memory was reserved; false once the permit is closed
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
-    long needed = (long) COPIES * bytes;
-    return gate.memory
-        .reserve(caller.usage, needed)
-        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
-        .thenApply(reserved -> reserved && bodies.keep(needed));
+    return bodies.add((long) COPIES * bytes, timeoutNanos);
   }
 
-  /** The largest response that fits the caller's memory quota. */
-  public long maxAnswerBytes() {
-    return gate.memory.maxCallerBytes() / COPIES;
+  /** Memory for one more answer, whose size is not known in advance. */
+  public AnswerMemory answerMemory() {
+    return new AnswerMemory(bodies, largeAnswers, largeTurn, gate.largeMemory.maxCallerBytes());
   }
 
   // ---- operations ----
@@ -177,7 +177,9 @@ public final class Permit implements AutoCloseable {
     // Compaction is an administrative action, so it is always checked and audited.
     boolean audited =
         request instanceof MvccRequest.Execute write
-            ? write.command().hasCompact() || audit().wants(true)
+            ? write.command().hasCompact()
+                || write.command().hasRaiseRevision()
+                || audit().wants(true)
             : audit().wants(false);
     return needsNoCheck(audited) ? null : authorise(RequiredAccess.of(request), audited, true);
   }
@@ -231,6 +233,8 @@ public final class Permit implements AutoCloseable {
   public void close() {
     bodies.close();
     watches.close();
+    largeAnswers.close();
+    largeTurn.close();
     stopCounting();
   }
 }

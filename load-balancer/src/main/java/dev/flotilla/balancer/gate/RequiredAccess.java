@@ -110,7 +110,7 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
       // A lease's keys must be read from the group, so LeaseRights checks them.
       case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Level.USER;
       case COMPACT -> Level.OPERATE;
-case RAISE_REVISION -> Level.ADMIN;
+      case RAISE_REVISION -> Level.ADMIN;
       case CONFIGURE, TICK, OP_NOT_SET -> throw new IllegalArgumentException("an internal command");
     };
   }

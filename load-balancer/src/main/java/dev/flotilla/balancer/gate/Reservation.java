@@ -1,5 +1,8 @@
 package dev.flotilla.balancer.gate;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+
 /**
  * The bytes that one permit holds of a {@link MemoryBudget}. Thread-safe: a caller may disconnect
  * while its operation still waits for memory.
@@ -20,6 +23,14 @@ public final class Reservation {
   /** Reserves more without waiting; false when there is no room, or the permit is closed. */
   public boolean tryAdd(long bytes) {
     return budget.tryReserve(caller, bytes) && keep(bytes);
+  }
+
+  /** Waits for more until the timeout. Completes with whether it was reserved. */
+  CompletableFuture<Boolean> add(long bytes, long timeoutNanos) {
+    return budget
+        .reserve(caller, bytes)
+        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
+        .thenApply(reserved -> reserved && keep(bytes));
   }
 
   /** Takes over bytes that the budget has granted. After the close, gives them back instead. */

@@ -83,6 +83,15 @@ public final class ClusterWatch implements AutoCloseable {
     return Optional.ofNullable(last).map(Snapshot::diagnosis);
   }
 
+  /** Whether the disk of a group's leader was full at the last poll. */
+  public synchronized boolean isDiskFull(int group) {
+    return Optional.ofNullable(last)
+        .flatMap(snapshot -> snapshot.cluster().group(group))
+        .map(ClusterView.Group::leader)
+        .filter(leader -> leader.node().status().getDiskFull())
+        .isPresent();
+  }
+
   /**
    * Changes that a watcher has not seen yet.
    *

@@ -1,5 +1,13 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.proto.etcd.v3.LeaseStatus;
+import dev.flotilla.proto.etcd.v3.AuthRoleGetRequest;
+import dev.flotilla.proto.etcd.v3.ClusterGrpc;
+import dev.flotilla.proto.etcd.v3.AuthStatusRequest;
+import dev.flotilla.proto.etcd.v3.LeaseLeasesRequest;
+import dev.flotilla.proto.etcd.v3.MemberListRequest;
+import dev.flotilla.proto.etcd.v3.AuthUserGetRequest;
+import dev.flotilla.proto.etcd.v3.AuthUserGrantRoleRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -350,5 +358,106 @@ final class EtcdAccessTest {
     return WatchRequest.newBuilder()
         .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(end))
         .build();
+  }
+
+  @Test
+  void usersSeeRenewAndRevokeTheirOwnLeasesOnly() throws InterruptedException {
+    long own = grant("writer");
+    long others = grant("editor");
+    LeaseGrpc.LeaseBlockingStub writer =
+        LeaseGrpc.newBlockingStub(ETCD.channel).withInterceptors(token("writer"));
+    Received<LeaseKeepAliveRequest, LeaseKeepAliveResponse> renewed = new Received<>();
+    StreamObserver<LeaseKeepAliveRequest> renewals =
+        LeaseGrpc.newStub(ETCD.channel).withInterceptors(token("writer")).leaseKeepAlive(renewed);
+
+    List<Long> asked = List.of(own, others, own);
+    asked.forEach(id -> renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
+
+    for (long id : asked) {
+      assertThat(renewed.next())
+          .extracting(LeaseKeepAliveResponse::getID, LeaseKeepAliveResponse::getTTL)
+          .containsExactly(id, id == own ? 600L : 0L);
+    }
+    renewed.hangUp();
+    assertThat(writer.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList())
+        .extracting(LeaseStatus::getID)
+        .contains(own)
+        .doesNotContain(others);
+    assertThat(
+            outcome(() ->
+                writer.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(others).build())))
+        .isEqualTo(DENIED);
+    assertThat(
+            outcome(
+                () -> writer.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(others).build())))
+        .isEqualTo(DENIED);
+    assertThat(
+            outcome(() -> writer.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(own).build())))
+        .isEqualTo("done");
+  }
+
+  @Test
+  void aBadTokenRefusesEachWatchAndLeavesTheStreamOpen() throws InterruptedException {
+    Received<WatchRequest, WatchResponse> received = new Received<>();
+    StreamObserver<WatchRequest> requests =
+        WatchGrpc.newStub(ETCD.channel).withInterceptors(token("nobody")).watch(received);
+
+    for (int i = 0; i < 2; i++) {
+      requests.onNext(watch(key("app/a"), ByteString.EMPTY));
+      assertThat(received.next().getCancelReason())
+          .isEqualTo("rpc error: code = Unauthenticated desc = etcdserver: invalid auth token");
+    }
+    received.hangUp();
+  }
+
+  @Test
+  void usersReadTheirOwnUserAndRoles() {
+    AuthGrpc.AuthBlockingStub reader =
+        AuthGrpc.newBlockingStub(ETCD.channel).withInterceptors(token("reader"));
+
+    assertThat(
+            reader
+                .userGet(AuthUserGetRequest.newBuilder().setName("reader").build())
+                .getRolesList())
+        .containsExactly("reader");
+    assertThat(
+            reader
+                .roleGet(AuthRoleGetRequest.newBuilder().setRole("reader").build())
+                .getPermCount())
+        .isEqualTo(1);
+    assertThat(
+            outcome(() -> reader.userGet(AuthUserGetRequest.newBuilder().setName("admin").build())))
+        .isEqualTo(DENIED);
+    assertThat(
+            outcome(
+                () -> reader.roleGet(AuthRoleGetRequest.newBuilder().setRole("writer").build())))
+        .isEqualTo(DENIED);
+  }
+
+  @Test
+  void clientsFindTheMembersAndTheNeedToLogInWithoutAUser() {
+    assertThat(
+            ClusterGrpc.newBlockingStub(ETCD.channel)
+                .memberList(MemberListRequest.getDefaultInstance())
+                .getMembersCount())
+        .isEqualTo(1);
+    assertThat(
+            AuthGrpc.newBlockingStub(ETCD.channel)
+                .authStatus(AuthStatusRequest.getDefaultInstance())
+                .getEnabled())
+        .isTrue();
+  }
+
+  @Test
+  void aMissingUserIsNamedBeforeAMissingRole() {
+    AuthUserGrantRoleRequest grant =
+        AuthUserGrantRoleRequest.newBuilder().setUser("nobody").setRole("nothing").build();
+
+    assertThat(
+            outcome(() ->
+                AuthGrpc.newBlockingStub(ETCD.channel)
+                    .withInterceptors(token("admin"))
+                    .userGrantRole(grant)))
+        .isEqualTo("FAILED_PRECONDITION etcdserver: user name not found");
   }
 }

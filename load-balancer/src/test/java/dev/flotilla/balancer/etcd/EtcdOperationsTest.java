@@ -1,5 +1,11 @@
 package dev.flotilla.balancer.etcd;
 
+import java.util.List;
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
+import dev.flotilla.proto.etcd.v3.AlarmMember;
+import dev.flotilla.proto.etcd.v3.MigrationGrpc;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.etcd.v3.AlarmType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -100,5 +106,48 @@ final class EtcdOperationsTest {
                 .check(HealthCheckRequest.getDefaultInstance())
                 .getStatus())
         .isEqualTo(ServingStatus.SERVING);
+  }
+
+  @Test
+  void allLiveBalancersAreMembersAndOneOfThemIsTheLeader() {
+    etcd.host.clientUrls =
+        List.of("http://127.0.0.1:2479", "http://127.0.0.1:2279", "http://127.0.0.1:2479");
+
+    List<Member> members =
+        ClusterGrpc.newBlockingStub(etcd.channel)
+            .memberList(MemberListRequest.getDefaultInstance())
+            .getMembersList();
+    StatusResponse status = maintenance.status(StatusRequest.getDefaultInstance());
+
+    assertThat(members)
+        .flatExtracting(Member::getClientURLsList)
+        .containsExactly("http://127.0.0.1:2279", "http://127.0.0.1:2379", "http://127.0.0.1:2479");
+    assertThat(status.getHeader().getMemberId()).isEqualTo(members.get(1).getID());
+    assertThat(status.getLeader()).isEqualTo(members.getFirst().getID());
+  }
+
+  @Test
+  void aFullDiskIsAnAlarm() {
+    etcd.host.diskFull = true;
+
+    assertThat(maintenance.alarm(AlarmRequest.getDefaultInstance()).getAlarmsList())
+        .extracting(AlarmMember::getAlarm)
+        .containsExactly(AlarmType.NOSPACE);
+    assertThat(maintenance.status(StatusRequest.getDefaultInstance()).getErrors(0))
+        .contains("alarm:NOSPACE");
+  }
+
+  @Test
+  void theRevisionIsRaisedOnlyWhenEveryReplicaCan() {
+    MigrationGrpc.MigrationBlockingStub migration = MigrationGrpc.newBlockingStub(etcd.channel);
+    RaiseRevision raise = RaiseRevision.newBuilder().setRevision(5_014).build();
+    etcd.host.level = Levels.V0_1;
+    assertThatThrownBy(() -> migration.raiseRevision(raise))
+        .hasMessageContaining("run flotilla upgrade finalize");
+    assertThat(etcd.keyspace.requests()).isEmpty();
+
+    etcd.host.level = Levels.V0_2;
+
+    assertThat(migration.raiseRevision(raise).getHeader().getRevision()).isEqualTo(5_014);
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.proto.level.Levels;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -171,7 +172,12 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
     if (trouble == Trouble.NO_LEADER) {
       return failed(FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
     }
-    CommandResult result = apply(command.toByteArray());
+    CommandResult result = apply(command.toBuilder().setLevel(Levels.NEWEST).build().toByteArray());
+    // A leader removes compacted history without being asked.
+    while (command.hasCompact()
+        && machine.wake().filter(wake -> wake.atMillis() == 0).isPresent()) {
+      applyEntry(machine.wake().orElseThrow().command());
+    }
     return trouble == Trouble.ANSWERS_LOST
         ? failed(FailureCode.TIMEOUT, OutcomeCode.UNKNOWN)
         : new MvccAnswer.Executed(GROUP, 1, machine.applied().index(), result);

@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.etcd;
 
+import java.util.List;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.ArrayList;
 import dev.flotilla.client.lock.LockKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -77,7 +81,65 @@ final class RangeCallTest {
         .isCompletedExceptionally()
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
-        .withMessageContaining("etcdserver: the answer has more than 15728640 bytes; use a limit");
+        .withMessageContaining("etcdserver: the answer has more than 16777216 bytes; use a limit");
+  }
+
+  @Test
+  void aPageThatDoesNotFitEndsEarlyAndSaysThatThereIsMore() {
+    putMegabytes(20);
+
+    RangeResponse page =
+        RangeCall.read(
+                store,
+                new EtcdCall(permit, null, false),
+                RangeCall.prefix(PREFIX).setLimit(10_000).build())
+            .join();
+
+    assertThat(page.getKvsCount()).isBetween(14, 16);
+    assertThat(page.getKvs(13).getKey().toStringUtf8()).isEqualTo("k13");
+    assertThat(page.getMore()).isTrue();
+    assertThat(page.getCount()).isEqualTo(20);
+  }
+
+  @Test
+  void oneAnswerMayBeLargerThanItsCallersShare() {
+    putMegabytes(70);
+    Gate ofABalancer =
+        TestGates.open(
+            new NoGroups(),
+            new GateLimits(64, 64, 8, 90 * MEGABYTE, Duration.ofSeconds(5)),
+            new SimpleMeterRegistry());
+    EtcdCall call = new EtcdCall(ofABalancer.enter(ofABalancer.connect("somebody")), null, false);
+
+    assertThat(RangeCall.read(store, call, RangeCall.prefix(PREFIX).build()).join().getKvsCount())
+        .isEqualTo(70);
+  }
+
+  @Test
+  void largeAnswersOfOneCallerTakeTurns() {
+    putMegabytes(10);
+    // Each read gets one page in each round, so all of them grow at the same time.
+    Deque<Runnable> pages = new ArrayDeque<>();
+    EtcdStore slow =
+        new EtcdStore(
+            (request, options) ->
+                keyspace.execute(request, options).thenApplyAsync(answer -> answer, pages::add),
+            LocalKeyspace.GROUP,
+            store.identity());
+    List<CompletableFuture<RangeResponse>> reads = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      Permit own = gate.uncounted(permit.caller());
+      reads.add(
+          RangeCall.read(slow, new EtcdCall(own, null, false), RangeCall.prefix(PREFIX).build())
+              .whenComplete((_, _) -> pages.add(own::close)));
+    }
+
+    while (!pages.isEmpty()) {
+      pages.remove().run();
+    }
+
+    assertThat(reads).allMatch(read -> read.isDone() && read.join().getKvsCount() == 10);
+    assertThat(gate.memoryBytes()).isZero();
   }
 
   @Test

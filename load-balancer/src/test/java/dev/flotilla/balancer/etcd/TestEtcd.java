@@ -37,6 +37,7 @@ final class TestEtcd implements AutoCloseable {
         throw new AssertionError(error);
       });
   final LocalKeyspace keyspace = new LocalKeyspace();
+  final FakeHostCluster host = new FakeHostCluster();
   final EtcdServices services;
   final ManagedChannel channel;
   final KVGrpc.KVBlockingStub kv;
@@ -66,6 +67,7 @@ final class TestEtcd implements AutoCloseable {
             LocalKeyspace.GROUP,
             "test",
             "http://127.0.0.1:2379",
+            host,
             gate.access(),
             new RouterEnvironment(System::nanoTime, timer, new SecureRandom()),
             loop,

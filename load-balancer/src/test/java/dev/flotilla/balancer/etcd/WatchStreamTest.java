@@ -1,5 +1,13 @@
 package dev.flotilla.balancer.etcd;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import dev.flotilla.balancer.gate.Gate;
+import java.util.Set;
+import dev.flotilla.proto.etcd.v3.WatchProgressRequest;
+import dev.flotilla.balancer.gate.NoGroups;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Random;
+import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.client.lock.LockKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -100,5 +108,91 @@ final class WatchStreamTest {
     }
     assertThat(clients).allMatch(client -> client.received.size() == 2);
     assertThat(network.replies().heldBytes()).isZero();
+  }
+
+  private static final WatchRequest PROGRESS =
+      WatchRequest.newBuilder()
+          .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+          .build();
+
+  private WatchStream open(FakeClient<WatchResponse> client, EtcdCall call, long start) {
+    WatchStream stream =
+        new WatchStream(calls, call, client, network.replies().open(client::hangUp));
+    stream.onNext(
+        WatchRequest.newBuilder()
+            .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY).setStartRevision(start))
+            .build());
+    return stream;
+  }
+
+  @Test
+  void progressIsNeverBelowAnEventThatWasSent() {
+    FakeClient<WatchResponse> client = new FakeClient<>();
+    WatchStream stream = open(client, new EtcdCall(TestGates.permit(), null, false), 0);
+    world.run();
+    Random random = new Random(1);
+    for (int step = 0; step < 2_000; step++) {
+      switch (random.nextInt(5)) {
+        case 0 -> put(1);
+        case 1 -> stream.onNext(PROGRESS);
+        default -> world.runOne();
+      }
+    }
+    world.run();
+
+    assertThat(client.received)
+        .filteredOn(message -> message.getWatchId() == -1)
+        .hasSizeGreaterThan(50);
+    assertThat(client.received).extracting(message -> message.getHeader().getRevision()).isSorted();
+  }
+
+  @Test
+  void progressWaitsUntilTheStoreHasReachedTheStartOfEveryWatch() {
+    FakeClient<WatchResponse> client = new FakeClient<>();
+    WatchStream stream = open(client, new EtcdCall(TestGates.permit(), null, false), 4);
+    world.run();
+    stream.onNext(PROGRESS);
+    put(1);
+    world.run();
+    assertThat(client.received).hasSize(1);
+
+    put(1);
+    world.run();
+
+    assertThat(client.received.getLast().getWatchId()).isEqualTo(-1);
+    assertThat(client.received.getLast().getHeader().getRevision()).isEqualTo(3);
+  }
+
+  @Test
+  void aLeaderThatIsBusyForAWhileEndsNoWatch() {
+    FakeClient<WatchResponse> client = new FakeClient<>();
+    open(client, new EtcdCall(TestGates.permit(), null, true), 0);
+    world.run();
+    keyspace.trouble(LocalKeyspace.Trouble.SILENT);
+
+    for (int timeouts = 0; timeouts < 3; timeouts++) {
+      assertThat(client.over).isFalse();
+      world.pass(3_000_000_000L);
+      keyspace.timeOutReads();
+      world.run();
+    }
+
+    assertThat(client.over).as("after silence for good").isTrue();
+  }
+
+  @Test
+  void aStreamEndsWhenItsSessionExpires() {
+    AtomicBoolean valid = new AtomicBoolean(true);
+    Gate gate = TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
+    Principal principal = new Principal("ann", Set.of(), KEY, valid::get);
+    FakeClient<WatchResponse> client = new FakeClient<>();
+    open(client, new EtcdCall(gate.enter(gate.connect("here", principal)), null, false), 0);
+    world.pass(2_000_000_000L);
+    assertThat(client.over).isFalse();
+
+    valid.set(false);
+    world.pass(1_000_000_000L);
+
+    assertThat(client.over).isTrue();
   }
 }

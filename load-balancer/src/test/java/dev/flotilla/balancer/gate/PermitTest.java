@@ -37,7 +37,8 @@ final class PermitTest {
   @Test
   void largeValuesLeaveRoomForWatches() {
     Permit reader = gate.enter(gate.connect("somebody"));
-    assertThat(reader.reserve((int) reader.maxAnswerBytes(), 1)).isCompletedWithValue(true);
+    assertThat(reader.reserve((int) gate.memory.maxCallerBytes() / Permit.COPIES, 1))
+        .isCompletedWithValue(true);
 
     Permit stream = gate.enter(gate.connect("somebody"), RequestKind.WAITING);
 
@@ -47,7 +48,7 @@ final class PermitTest {
   @Test
   void watchesAreLimitedAndLeaveRoomForLargeValues() {
     Permit stream = gate.enter(gate.connect("somebody"), RequestKind.WAITING);
-    assertThat(stream.watches().tryAdd(Permit.COPIES * stream.maxAnswerBytes())).isTrue();
+    assertThat(stream.watches().tryAdd(gate.watchMemory.maxCallerBytes())).isTrue();
     assertThat(stream.watches().tryAdd(1)).isFalse();
     assertThat(reserve(gate.enter(gate.connect("somebody")))).isCompletedWithValue(true);
 

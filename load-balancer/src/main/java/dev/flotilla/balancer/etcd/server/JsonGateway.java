@@ -44,10 +44,12 @@ final class JsonGateway {
       if (method != null) {
         Message empty = method.getMethodDescriptor().parseRequest(InputStream.nullInputStream());
         Handler.Async handler = request -> answer(method, empty, request);
-        routes.add(
-            Route.data("POST", JsonPaths.PREFIX + path.getKey(), MAX_BODY_BYTES, handler)
-                .withLevel(MethodLevels.of(path.getValue()))
-                .withErrors(JsonErrors::of));
+        for (String prefix : JsonPaths.PREFIXES) {
+          routes.add(
+              Route.data("POST", prefix + path.getKey(), MAX_BODY_BYTES, handler)
+                  .withLevel(MethodLevels.of(path.getValue()))
+                  .withErrors(JsonErrors::of));
+        }
       }
     }
     return routes;
@@ -93,7 +95,9 @@ final class JsonGateway {
         method.getType().serverSendsOneMessage() ? new JsonAnswers.One() : new JsonAnswers.Many();
     Context context =
         Admission.context(
-            Context.ROOT, request.permit(), request.header("Grpc-Metadata-hasleader"));
+            Context.ROOT.withValue(Admission.IN_JSON, true),
+            request.permit(),
+            request.header("Grpc-Metadata-hasleader"));
     LocalCall call = new LocalCall(method, messages, context.withCancellation(), answers);
     if (waits) {
       request.onHangUp(() -> {

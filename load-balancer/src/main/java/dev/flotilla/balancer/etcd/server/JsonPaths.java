@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import java.util.List;
 import static java.util.Map.entry;
 
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
@@ -16,6 +17,9 @@ import java.util.Map;
 /** Maps the JSON gateway's paths to gRPC methods. */
 final class JsonPaths {
   static final String PREFIX = "/v3/";
+
+  /** Clients of etcd 3.3 use the second. */
+  static final List<String> PREFIXES = List.of(PREFIX, "/v3beta/");
 
   /** Keyed by the path without {@link #PREFIX}. */
   static final Map<String, MethodDescriptor<?, ?>> METHODS =
@@ -48,6 +52,7 @@ final class JsonPaths {
           entry("maintenance/transfer-leadership", MaintenanceGrpc.getMoveLeaderMethod()),
           entry("auth/enable", AuthGrpc.getAuthEnableMethod()),
           entry("auth/disable", AuthGrpc.getAuthDisableMethod()),
+          entry("auth/status", AuthGrpc.getAuthStatusMethod()),
           entry("auth/authenticate", AuthGrpc.getAuthenticateMethod()),
           entry("auth/user/add", AuthGrpc.getUserAddMethod()),
           entry("auth/user/get", AuthGrpc.getUserGetMethod()),

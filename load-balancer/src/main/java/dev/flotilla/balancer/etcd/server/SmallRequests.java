@@ -1,11 +1,15 @@
 package dev.flotilla.balancer.etcd.server;
 
+import com.google.protobuf.Message;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.etcd.MethodLevels;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,6 +32,14 @@ record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
   private static <Q, A> ServerMethodDefinition<Q, A> limit(
       ServerMethodDefinition<Q, A> definition) {
     MethodDescriptor<Q, A> method = definition.getMethodDescriptor();
+    if (method.getFullMethodName().equals(WatchGrpc.getWatchMethod().getFullMethodName())) {
+      // A watch stream opens with any token.
+      return ServerMethodDefinition.create(
+          method.toBuilder()
+              .setRequestMarshaller(new KnownFields<>(method.getRequestMarshaller()))
+              .build(),
+          definition.getServerCallHandler());
+    }
     return MethodLevels.of(method) == Level.ANYONE
         ? ServerMethodDefinition.create(
             method.toBuilder()
@@ -59,5 +71,28 @@ record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
           .asRuntimeException();
     }
     return parser.parse(new ByteArrayInputStream(bytes));
+  }
+
+  /** Parses a request of any size without making objects of its unknown fields. */
+  private record KnownFields<Q>(MethodDescriptor.Marshaller<Q> whole)
+      implements MethodDescriptor.Marshaller<Q> {
+    @Override
+    public InputStream stream(Q request) {
+      return whole.stream(request);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // a message's parser makes messages of its type
+    public Q parse(InputStream request) {
+      Message empty = (Message) whole.parse(InputStream.nullInputStream());
+      try {
+        return (Q) DiscardUnknownFieldsParser.wrap(empty.getParserForType()).parseFrom(request);
+      } catch (InvalidProtocolBufferException e) {
+        throw Status.INVALID_ARGUMENT
+            .withDescription("the request cannot be read")
+            .withCause(e)
+            .asRuntimeException();
+      }
+    }
   }
 }

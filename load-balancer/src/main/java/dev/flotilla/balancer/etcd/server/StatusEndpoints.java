@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.http.Handler;
@@ -17,7 +18,13 @@ final class StatusEndpoints {
 
   static List<Route> routes(EtcdServices etcd) {
     return List.of(
-        page("/health", Level.ANYONE, _ -> etcd.isHealthy().thenApply(StatusEndpoints::health)),
+        page("/health", Level.ANYONE, request -> health(etcd, request)),
+        // A balancer keeps no data, so restarting it mends nothing that the nodes lack.
+        page(
+            "/livez",
+            Level.ANYONE,
+            _ -> CompletableFuture.completedFuture(WebResponse.text(200, "ok\n"))),
+        page("/readyz", Level.ANYONE, request -> ready(etcd, request)),
         page("/version", Level.ANYONE, _ -> version()),
         page("/metrics", Level.OBSERVE, _ -> metrics(etcd)));
   }
@@ -26,8 +33,33 @@ final class StatusEndpoints {
     return new Route("GET", path, 0, false, level, handler, JsonErrors::of);
   }
 
-  private static WebResponse health(boolean healthy) {
-    return WebResponse.text(healthy ? 200 : 503, "{\"health\":\"" + healthy + "\"}");
+  /** As in etcd, a caller may choose to ignore a full disk or a missing leader. */
+  private static CompletableFuture<WebResponse> health(EtcdServices etcd, WebRequest request) {
+    if (etcd.isDiskFull() && !has(request, "exclude=NOSPACE")) {
+      return CompletableFuture.completedFuture(unhealthy("ALARM NOSPACE"));
+    }
+    return (has(request, "serializable=true") ? etcd.answersStaleReads() : etcd.isHealthy())
+        .thenApply(healthy ->
+            healthy ? WebResponse.text(200, "{\"health\":\"true\"}") : unhealthy("RAFT NO LEADER"));
+  }
+
+  private static WebResponse unhealthy(String reason) {
+    return WebResponse.text(503, "{\"health\":\"false\",\"reason\":\"" + reason + "\"}");
+  }
+
+  private static CompletableFuture<WebResponse> ready(EtcdServices etcd, WebRequest request) {
+    boolean stale = has(request, "exclude=linearizable_read");
+    return (stale ? etcd.answersStaleReads() : etcd.isHealthy())
+        .thenApply(ready ->
+            ready
+                ? WebResponse.text(200, "ok\n")
+                : WebResponse.text(
+                    503, "[-]" + (stale ? "serializable" : "linearizable") + "_read failed\n"));
+  }
+
+  /** Parameters may be repeated, and unknown ones are ignored. */
+  private static boolean has(WebRequest request, String parameter) {
+    return ("&" + request.query() + "&").contains("&" + parameter + "&");
   }
 
   /** Both versions must have the form x.y.z, because clients parse them. */

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import dev.flotilla.balancer.etcd.FakeHostCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.etcd.EtcdServices;
@@ -83,6 +84,7 @@ final class EtcdFuzzTest {
                 LocalKeyspace.GROUP,
                 "test",
                 "http://x",
+                new FakeHostCluster(),
                 gate.access(),
                 still,
                 loop,

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import dev.flotilla.balancer.etcd.FakeHostCluster;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.etcd.EtcdServices;
@@ -25,6 +26,7 @@ import java.util.List;
 /** A real port over a keyspace in memory. */
 public final class EtcdPort implements AutoCloseable {
   public final LocalKeyspace keyspace = new LocalKeyspace();
+  final FakeHostCluster host = new FakeHostCluster();
   final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final Network network = new Network(1);
   private final ThreadTimer timer = new ThreadTimer("test-timer");
@@ -53,6 +55,7 @@ public final class EtcdPort implements AutoCloseable {
             LocalKeyspace.GROUP,
             "test",
             "http://127.0.0.1:2379",
+            host,
             gate.access(),
             new RouterEnvironment(System::nanoTime, timer, new SecureRandom()),
             network.nextLoop(),

@@ -242,4 +242,32 @@ final class EtcdServerTest {
       notices.add("lock wanted");
     }
   }
+
+  private String page(String path) {
+    try (RawCall call = RawCall.send(etcd.port(), "GET", path, "")) {
+      return call.status() + " " + call.next().strip();
+    }
+  }
+
+  @Test
+  void probesTellAMissingLeaderFromAFullDisk() {
+    assertThat(page("/readyz")).isEqualTo("200 ok");
+    etcd.host.diskFull = true;
+    assertThat(page("/health"))
+        .isEqualTo("503 {\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}");
+
+    etcd.keyspace.trouble(LocalKeyspace.Trouble.NO_LEADER);
+
+    assertThat(page("/livez")).isEqualTo("200 ok");
+    assertThat(page("/readyz")).startsWith("503");
+    assertThat(page("/health?exclude=NOSPACE")).contains("NO LEADER");
+    assertThat(page("/health?exclude=NOSPACE&serializable=true")).startsWith("200");
+  }
+
+  @Test
+  void theOlderPrefixOfTheGatewayIsServed() {
+    try (RawCall status = post("/v3beta/auth/status", "{}")) {
+      assertThat(status.status()).isEqualTo(200);
+    }
+  }
 }

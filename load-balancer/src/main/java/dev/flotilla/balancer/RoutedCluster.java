@@ -1,0 +1,47 @@
+package dev.flotilla.balancer;
+
+import java.util.List;
+import dev.flotilla.client.routing.Router;
+import java.util.Collection;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.balancer.etcd.BalancerList;
+import java.util.Optional;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.balancer.etcd.HostCluster;
+import java.util.concurrent.CompletableFuture;
+import dev.flotilla.balancer.view.ClusterWatch;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.RawAnswer;
+import dev.flotilla.client.routing.RawRequest;
+
+/** The cluster around one etcd group, as this balancer sees it. */
+record RoutedCluster(Router router, ClusterWatch watch, int group, Optional<BalancerList> balancers)
+    implements HostCluster {
+  @Override
+  public int level() {
+    return router.layout().level();
+  }
+
+  @Override
+  public boolean isDiskFull() {
+    return watch.isDiskFull(group);
+  }
+
+  @Override
+  public Collection<String> clientUrls() {
+    return balancers.map(BalancerList::clientUrls).orElse(List.of());
+  }
+
+  @Override
+  public List<Integer> shardedGroups() {
+    return router.groups().stream()
+        .filter(view -> view.kind() == GroupKind.KV)
+        .map(GroupView::id)
+        .toList();
+  }
+
+  @Override
+  public CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions options) {
+    return router.execute(request, options);
+  }
+}

@@ -1,0 +1,140 @@
+package dev.flotilla.balancer.etcd;
+
+import dev.flotilla.client.routing.CallOptions;
+import java.util.concurrent.TimeUnit;
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.proto.mvcc.v1.RenewLeases;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import java.util.Optional;
+import dev.flotilla.client.routing.RouterEnvironment.Timer;
+import java.util.concurrent.CompletableFuture;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
+import java.util.List;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.proto.mvcc.v1.RevokeLease;
+import dev.flotilla.client.meta.MetaFollower;
+import dev.flotilla.client.routing.GroupView;
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.mvcc.v1.Command;
+
+/**
+ * The live balancers of one etcd group, for its member list. Each balancer keeps a key in {@code
+ * meta} with a lease, and follows those of the others. While {@code meta} has no leader, the list
+ * stays as it is.
+ */
+public final class BalancerList implements AutoCloseable {
+  private static final int TTL_SECONDS = 30;
+  private static final long RENEW_NANOS = 10_000_000_000L;
+  private static final long RETRY_NANOS = 1_000_000_000L;
+  private static final long CLOSE_NANOS = 300_000_000L;
+
+  private final EtcdStore meta;
+  private final String prefix;
+  private final String clientUrl;
+  private final Timer timer;
+  private final MetaFollower follower;
+  private volatile List<String> clientUrls = List.of();
+
+  /** The lease that holds this balancer's key; 0 = none yet. */
+  private volatile long lease;
+
+  private volatile boolean closed;
+
+  private BalancerList(EtcdStore meta, MetaStore keys, int group, String clientUrl, Timer timer) {
+    this.meta = meta;
+    this.prefix = "balancers/" + group + "/";
+    this.clientUrl = clientUrl;
+    this.timer = timer;
+    this.follower =
+        keys.follow(
+            prefix,
+            copy ->
+                clientUrls =
+                    copy.entries().values().stream()
+                        .map(entry -> entry.value().toStringUtf8())
+                        .toList());
+  }
+
+  /**
+   * Adds this balancer to the list of a group. Empty when the cluster has no group {@code meta}.
+   */
+  public static Optional<BalancerList> join(
+      List<GroupView> groups,
+      MvccService service,
+      RouterEnvironment environment,
+      int group,
+      String clientUrl) {
+    return MetaStore.of(groups, service, environment)
+        .map(keys -> {
+          int metaId = groups.stream().filter(GroupView::isMeta).findFirst().orElseThrow().id();
+          EtcdStore meta = new EtcdStore(service, metaId, new EtcdIdentity(0, 0, clientUrl));
+          BalancerList list = new BalancerList(meta, keys, group, clientUrl, environment.timer());
+          list.stayListed();
+          return list;
+        });
+  }
+
+  public List<String> clientUrls() {
+    return clientUrls;
+  }
+
+  private void stayListed() {
+    if (!closed) {
+      var _ =
+          (lease == 0 ? register() : renew())
+              .whenComplete((_, error) ->
+                  timer.after(error == null ? RENEW_NANOS : RETRY_NANOS, this::stayListed));
+    }
+  }
+
+  private CompletableFuture<?> register() {
+    Command grant =
+        Command.newBuilder()
+            .setGrantLease(GrantLease.newBuilder().setTtlSeconds(TTL_SECONDS))
+            .build();
+    return meta.execute(grant, CallOptions.DEFAULT)
+        .thenCompose(granted -> {
+          long id = granted.result().getLease();
+          // Named after the lease, because balancers behind one address have the same URL.
+          PutRequest.Builder put =
+              PutRequest.newBuilder()
+                  .setKey(ByteString.copyFromUtf8(prefix + Long.toHexString(id)))
+                  .setValue(ByteString.copyFromUtf8(clientUrl))
+                  .setLease(id);
+          return meta.execute(
+                  TxnRequest.newBuilder()
+                      .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                      .build(),
+                  CallOptions.DEFAULT)
+              .thenRun(() -> lease = id);
+        });
+  }
+
+  private CompletableFuture<?> renew() {
+    Command renew =
+        Command.newBuilder().setRenewLeases(RenewLeases.newBuilder().addIds(lease)).build();
+    return meta.execute(renew, CallOptions.DEFAULT)
+        .thenCompose(answer ->
+            answer.result().getTtlSeconds(0) > 0
+                ? CompletableFuture.completedFuture(true)
+                : register().thenApply(_ -> true));
+  }
+
+  /** Leaves the list. If {@code meta} does not answer soon, the key ends with its lease. */
+  @Override
+  public void close() {
+    closed = true;
+    follower.close();
+    if (lease != 0) {
+      Command revoke =
+          Command.newBuilder().setRevokeLease(RevokeLease.newBuilder().setId(lease)).build();
+      meta.execute(revoke, new CallOptions(CLOSE_NANOS, null))
+          .handle((_, _) -> true)
+          .completeOnTimeout(false, CLOSE_NANOS, TimeUnit.NANOSECONDS)
+          .join();
+    }
+  }
+}

@@ -1,0 +1,26 @@
+package dev.flotilla.balancer.etcd;
+
+import java.util.List;
+import dev.flotilla.client.routing.CallOptions;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import dev.flotilla.client.routing.RawAnswer;
+import dev.flotilla.client.routing.RawRequest;
+
+/** What etcd's services need of the cluster around their group. No method blocks. */
+public interface HostCluster {
+  /** See {@link dev.flotilla.proto.level.Levels}. */
+  int level();
+
+  /** Whether the group refuses writes because its leader's disk is full. */
+  boolean isDiskFull();
+
+  /** Where clients reach this group at the live balancers. May lack this balancer. */
+  Collection<String> clientUrls();
+
+  /** The ids of the groups with sharded keys. */
+  List<Integer> shardedGroups();
+
+  /** Sends a request in a sharded group's own format. */
+  CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions options);
+}

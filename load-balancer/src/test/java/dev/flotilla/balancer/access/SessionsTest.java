@@ -1,0 +1,48 @@
+package dev.flotilla.balancer.access;
+
+import dev.flotilla.proto.access.v1.User;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.access.v1.PasswordHash;
+import com.google.protobuf.ByteString;
+import java.util.concurrent.atomic.AtomicLong;
+import static org.assertj.core.api.Assertions.assertThat;
+
+final class SessionsTest {
+  private final AtomicLong nowMillis = new AtomicLong(1_000);
+  private final Sessions here = new Sessions(nowMillis::get);
+  private final Sessions there = new Sessions(nowMillis::get);
+  private final User ann = user("one");
+
+  private static User user(String hash) {
+    return User.newBuilder()
+        .setName("ann")
+        .setPassword(PasswordHash.newBuilder().setHash(ByteString.copyFromUtf8(hash)))
+        .build();
+  }
+
+  private static AccessRules rules(User user) {
+    return new AccessRules(AccessTable.newBuilder().setEnabled(true).addUsers(user).build());
+  }
+
+  @Test
+  void aTokenHoldsAtEveryBalancerUntilThePasswordChanges() {
+    String token = here.begin(ann);
+
+    assertThat(there.identify(rules(ann), token)).map(Principal::user).contains("ann");
+    assertThat(there.identify(rules(user("two")), token)).isEmpty();
+    assertThat(there.identify(rules(user("")), token)).as("a user without a password").isEmpty();
+  }
+
+  @Test
+  void aSessionExpiresDuringACall() {
+    String token = here.begin(ann);
+    Principal principal = here.identify(rules(ann), token).orElseThrow();
+
+    nowMillis.addAndGet(Duration.ofHours(1).toMillis());
+
+    assertThat(principal.isValid()).isFalse();
+    assertThat(here.identify(rules(ann), token)).isEmpty();
+  }
+}

@@ -1,0 +1,41 @@
+package dev.flotilla.balancer.etcd;
+
+import java.util.List;
+import dev.flotilla.client.routing.CallOptions;
+import java.util.Collection;
+import dev.flotilla.proto.level.Levels;
+import java.util.concurrent.CompletableFuture;
+import dev.flotilla.client.routing.RawAnswer;
+import dev.flotilla.client.routing.RawRequest;
+
+/** A cluster without other groups, in the state that a test sets. */
+public final class FakeHostCluster implements HostCluster {
+  public volatile int level = Levels.NEWEST;
+  public volatile boolean diskFull;
+  public volatile List<String> clientUrls = List.of();
+
+  @Override
+  public int level() {
+    return level;
+  }
+
+  @Override
+  public boolean isDiskFull() {
+    return diskFull;
+  }
+
+  @Override
+  public Collection<String> clientUrls() {
+    return clientUrls;
+  }
+
+  @Override
+  public List<Integer> shardedGroups() {
+    return List.of();
+  }
+
+  @Override
+  public CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions options) {
+    throw new AssertionError("there is no sharded group");
+  }
+}
