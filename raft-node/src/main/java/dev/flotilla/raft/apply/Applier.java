@@ -297,7 +297,11 @@ public final class Applier {
           replyTimeout(call);
           continue;
         }
-        byte[] result = handle.machine.query(call.takeBody().toByteArray(), query.groupMillis());
+        byte[] body = call.takeBody().toByteArray();
+        byte[] result =
+            call.isOwn()
+                ? handle.machine.queryOwn(body, query.groupMillis())
+                : handle.machine.query(body, query.groupMillis());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
           // The lease ended during the read, so another leader may have committed newer writes
           // (H5).
