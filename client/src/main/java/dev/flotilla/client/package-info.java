@@ -8,7 +8,8 @@
  *       dev.flotilla.client.FlotillaException} instead.
  * </ul>
  *
- * This package is the whole API. The packages below it are internal and may change at any time.
+ * This package and {@code shedlock} are public: programs that use them keep working in later
+ * releases. The other packages below it are internal and may change at any time.
  */
 @NullMarked
 package dev.flotilla.client;

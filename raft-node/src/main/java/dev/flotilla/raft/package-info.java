@@ -49,6 +49,9 @@
  * <p>A state too large for memory implements {@link dev.flotilla.raft.fsm.StateMachine} and starts
  * with {@link dev.flotilla.raft.RaftNode#start}.
  *
+ * <p>This package, {@code fsm} and {@link dev.flotilla.raft.core.RaftOptions} are public: programs
+ * that use them keep working in later releases. All other packages are internal.
+ *
  * <p>Only {@code RaftNode} and its builder know the packages that make up a node. These build on
  * each other in this order, and on the other types of this package: {@code request} (a client
  * request and its one reply), {@code apply} (threads for state machines and snapshots), {@code

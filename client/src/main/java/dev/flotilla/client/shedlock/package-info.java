@@ -1,4 +1,8 @@
-/** Locks for ShedLock, which runs a scheduled task on one of many servers. */
+/**
+ * Locks for ShedLock, which runs a scheduled task on one of many servers.
+ *
+ * <p>This package is public: programs that use it keep working in later releases.
+ */
 @NullMarked
 package dev.flotilla.client.shedlock;
 

@@ -1,6 +1,8 @@
 /**
  * The interface between consensus and a replicated state machine. All calls for one replica come
  * from one thread, the applier's.
+ *
+ * <p>This package is public: programs that use it keep working in later releases.
  */
 @NullMarked
 package dev.flotilla.raft.fsm;
