@@ -1,7 +1,8 @@
 package dev.flotilla.launcher.commands;
 
-import dev.flotilla.launcher.topology.NodesCommand;
+import dev.flotilla.launcher.admin.UpgradeCommand;
 import dev.flotilla.launcher.topology.GroupsCommand;
+import dev.flotilla.launcher.topology.NodesCommand;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
@@ -58,7 +59,7 @@ public final class CommandTree {
           """
           up start stop restart logs node init balancer
           get set delete scan cas incr batch lock elect watch export import
-          status watch-cluster health step-down verify demo completion groups nodes members access cert
+          status watch-cluster health step-down verify demo completion groups nodes members upgrade access cert
           chaos bench simulate\
           """
               .split("\\s+"));
@@ -117,6 +118,7 @@ public final class CommandTree {
       case "export" -> withHelp(annotated(new ExportCommand(terminal)));
       case "import" -> withHelp(annotated(new ImportCommand(terminal)));
       case "step-down" -> withHelp(annotated(new StepDownCommand(terminal)));
+      case "upgrade" -> withHelp(annotated(new UpgradeCommand(terminal)));
       case "demo" -> withHelp(annotated(new DemoCommand(terminal)));
       case "completion" -> withHelp(annotated(new CompletionCommand(terminal)));
       case "groups" -> withHelp(annotated(new GroupsCommand(terminal)));

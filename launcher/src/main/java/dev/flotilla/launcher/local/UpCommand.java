@@ -1,5 +1,11 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.control.upgrade.UpgradeReport;
+import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.cluster.ClusterUpgrade;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.certs.CertificateFolder;
@@ -61,6 +67,7 @@ public final class UpCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(UpCommand.class);
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration UPGRADE_TIMEOUT = Duration.ofSeconds(30);
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
@@ -145,7 +152,7 @@ public final class UpCommand implements Callable<Integer> {
    */
   private static @Nullable String etcdProblem(ClusterConfig config) {
     if (config.etcdGroup().isEmpty()) {
-      return "none, because this cluster was created without that group; --fresh creates a new cluster";
+      return "none, because this cluster was created without that group; --fresh deletes all data and creates a new cluster";
     }
     ClusterConfig.Endpoint etcd = config.balancer().etcd();
     return etcd == null
@@ -244,6 +251,7 @@ public final class UpCommand implements Callable<Integer> {
             () -> signals.isRequested() || supervisor.hasChildEnded(),
             terminal::progress);
     if (found.serves()) {
+      finalizeUpgrade(config, directory, found);
       directory.markBootstrapped();
       RootToken.createMissing(config).ifPresent(terminal::problem);
       long millis = (System.nanoTime() - startNanos) / 1_000_000;
@@ -285,6 +293,30 @@ public final class UpCommand implements Callable<Integer> {
           why + ": transferring leaderships, flushing, stopping. Ctrl-C again ends at once.");
     }
     return ExitCode.DONE;
+  }
+
+  /** All processes of the directory run this version, so none needs the way back. */
+  private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness found)
+      throws IOException, InterruptedException {
+    if ((config.bootstrap() && !DataDirectory.formats(config).contains(Levels.V0_1))
+        || new UpgradeReport(found.view()).level() >= Levels.NEWEST) {
+      return;
+    }
+    try (ClusterConnection cluster = new ClusterConnection(config, UPGRADE_TIMEOUT, false)) {
+      // Being ready does not include a leader of meta, nor every member.
+      Poller.SYSTEM.until(
+          () -> new UpgradeReport(cluster.fetchView()).obstacles(true).isEmpty(),
+          UPGRADE_TIMEOUT,
+          100);
+      ClusterUpgrade.finalizeUpgrade(cluster, true);
+      directory.recordFormat();
+    } catch (CommandFailure e) {
+      terminal.problem(
+          "warning: "
+              + e.text()
+              + " Later, run: flotilla upgrade finalize"
+              + clusterOption.argument());
+    }
   }
 
   /** As in {@code 5.0 s}. */

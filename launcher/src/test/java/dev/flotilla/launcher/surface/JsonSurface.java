@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 
-/** The fields in the JSON of commands and status pages, from a cluster of one node. */
+/** The fields in the JSON of commands and status pages, from a cluster in this JVM. */
 final class JsonSurface {
   static final String FIELD = "field ";
 
@@ -36,7 +36,7 @@ final class JsonSurface {
   static SortedSet<String> lines(Path folder) throws Exception {
     ClusterConfig config =
         new DataDirectory(folder)
-            .prepare(new LocalLayout(FreePorts.base(), 1, 1), Overrides.none());
+            .prepare(new LocalLayout(FreePorts.base(), 1, 3), Overrides.none());
     JvmCluster cluster =
         JvmCluster.start(
             config,

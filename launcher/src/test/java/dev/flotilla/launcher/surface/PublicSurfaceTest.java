@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.surface;
 
+import org.junit.jupiter.api.Tag;
+import java.util.function.Predicate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -22,19 +24,36 @@ final class PublicSurfaceTest {
   private static final Path RELEASES = Path.of("src/test/resources/surface");
 
   @Test
-  void nothingThatAReleaseOfferedIsGone(@TempDir Path temp) throws Exception {
-    SortedSet<String> today = new TreeSet<>(JavaSurface.lines());
-    today.addAll(OperatorSurface.lines());
-    today.addAll(JsonSurface.lines(temp));
+  void noClassMessageFlagSettingRouteOrMetricIsGone() throws Exception {
+    compare(declared(), line -> !line.startsWith(JsonSurface.FIELD));
+  }
+
+  @Tag("slow")
+  @Test
+  void noFieldOfTheJsonIsGone(@TempDir Path temp) throws Exception {
+    SortedSet<String> today = JsonSurface.lines(temp);
+    compare(today, line -> line.startsWith(JsonSurface.FIELD));
     String version = System.getProperty("flotilla.surface");
     if (version != null) {
+      today.addAll(declared());
       Files.write(RELEASES.resolve(version + ".txt"), today);
     }
+  }
+
+  private static SortedSet<String> declared() throws Exception {
+    SortedSet<String> lines = JavaSurface.lines();
+    lines.addAll(OperatorSurface.lines());
+    return lines;
+  }
+
+  private static void compare(Set<String> today, Predicate<String> compared) throws IOException {
     try (Stream<Path> files = Files.list(RELEASES)) {
       List<Path> releases = files.toList();
       assertThat(releases).hasSizeGreaterThanOrEqualTo(2);
       for (Path release : releases) {
-        assertThat(breaks(read(release), today)).as("changes since " + release).isEmpty();
+        Set<String> released = read(release);
+        released.removeIf(compared.negate());
+        assertThat(breaks(released, today)).as("changes since " + release).isEmpty();
       }
     }
   }

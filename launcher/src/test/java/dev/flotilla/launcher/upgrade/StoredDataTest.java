@@ -34,7 +34,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** The data of every release opens whole: keys, values, revisions and expiry. */
+/**
+ * The data of every release opens whole: keys, values, revisions and expiry. The cluster can then
+ * be finalized and grow.
+ */
 final class StoredDataTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -66,17 +69,24 @@ final class StoredDataTest {
     try {
       assertThat(Readiness.await(config, PATIENCE, () -> false, _ -> {}).missing()).isEmpty();
       JsonNode keys = Json.MAPPER.readTree(temp.resolve("keys.json")).path("keys");
-      assertSameKeys(keys, Files.readAllLines(temp.resolve("values.txt")));
+      List<String> values = Files.readAllLines(temp.resolve("values.txt"));
+      assertSameKeys(keys, values);
+      String data = directory.path().toString();
+      Awaitility.await("the cluster is finalized")
+          .atMost(PATIENCE)
+          .untilAsserted(() -> run("upgrade", "finalize", "-c", data));
+      assertThat(run("upgrade", "-c", data)).contains("level 3");
+      Awaitility.await("every group, meta and etcd too, takes writes")
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(run("health", "-c", balancer)).contains("meta", "etcd"));
+      assertThat(run("members", "g1", "-c", data)).contains("n1", "n2", "n4").doesNotContain("n3");
+      run("groups", "add", "g3", "-c", data);
+      assertSameKeys(keys, values);
       assertThat(
               send("POST", "/api/write", "{\"data\":\"4\"}", "Content-Type", "application/json")
                   .body())
           .contains("\"entryId\":4,");
 
-      String data = directory.path().toString();
-      Awaitility.await("every group, meta and etcd too, takes writes")
-          .atMost(PATIENCE)
-          .untilAsserted(() -> assertThat(run("health", "-c", balancer)).contains("meta", "etcd"));
-      assertThat(run("members", "g1", "-c", data)).contains("n1", "n2", "n4").doesNotContain("n3");
       run("verify", "--timeout", "90s", "-c", data);
     } finally {
       cluster.stop(Duration.ofSeconds(10));

@@ -1,5 +1,7 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.server.upgrade.NodeFolder;
+import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.Layout;
@@ -60,10 +62,13 @@ public final class HostedGroups {
    * other members to send the data.
    */
   public static List<ClusterConfig.Group> lostBy(ClusterConfig config, ClusterConfig.Node self) {
-    return config.groups().stream()
-        .filter(group -> !config.bootstrap() && group.nodes().contains(self.id()))
-        .filter(group -> !hasData(group, self))
-        .toList();
+    // The migration founds the groups that format 1 did not have.
+    boolean migrates = NodeFolder.formatOf(config, self) == NodeIdentityFile.FORMAT_1;
+    return (migrates ? config.groups(GroupKind.KV) : config.groups())
+        .stream()
+            .filter(group -> !config.bootstrap() && group.nodes().contains(self.id()))
+            .filter(group -> !hasData(group, self))
+            .toList();
   }
 
   private static boolean hasData(ClusterConfig.Group group, ClusterConfig.Node self) {

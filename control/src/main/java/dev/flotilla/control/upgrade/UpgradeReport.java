@@ -1,0 +1,100 @@
+package dev.flotilla.control.upgrade;
+
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.proto.admin.v1.BalancerStatus;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.level.Levels;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+
+/** Which release each process of a cluster runs, by what its nodes report. */
+public record UpgradeReport(ClusterView view) {
+  /** Whether the node belongs to a group. Other nodes have no part in an upgrade. */
+  public boolean isMember(ClusterView.Node node) {
+    return view.groups().stream().anyMatch(group -> group.member(node.id()).isPresent());
+  }
+
+  /** Whether the node answers and runs a version that knows the newest level. */
+  public static boolean isUpToDate(ClusterView.Node node) {
+    return node.answers() && node.status().getNewestLevel() >= Levels.NEWEST;
+  }
+
+  /** The highest level that a node has learned from {@code meta}. */
+  public int level() {
+    return statuses().stream().mapToInt(NodeStatus::getLevel).reduce(Levels.V0_1, Math::max);
+  }
+
+  /** Whether all nodes that answer and could know the newest level do know it. */
+  public boolean isSettled() {
+    return view.nodes().stream()
+        .filter(UpgradeReport::isUpToDate)
+        .allMatch(node -> node.status().getLevel() >= Levels.NEWEST);
+  }
+
+  /** A balancer has one connection to each node, so the lists of two nodes must not be added. */
+  public List<BalancerStatus> balancers() {
+    List<BalancerStatus> balancers = new ArrayList<>(oldBalancers());
+    balancers.addAll(longest(status -> balancersOf(status, false)));
+    return balancers;
+  }
+
+  public List<BalancerStatus> oldBalancers() {
+    return longest(status -> balancersOf(status, true));
+  }
+
+  private static List<BalancerStatus> balancersOf(NodeStatus status, boolean old) {
+    return status.getBalancersList().stream()
+        .filter(balancer -> (balancer.getProgram().getNewestLevel() < Levels.NEWEST) == old)
+        .toList();
+  }
+
+  /** The addresses of all connections from clients of release 0.1, nodes and balancers included. */
+  public List<String> oldClients() {
+    return statuses().stream()
+        .flatMap(status -> status.getOldClientsList().stream())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * What keeps the cluster from being finalized; empty when nothing does.
+   *
+   * @param force whether balancers of release 0.1 may be connected
+   */
+  public List<String> obstacles(boolean force) {
+    List<String> obstacles = new ArrayList<>();
+    for (ClusterView.Node node : view.nodes()) {
+      if (isMember(node) && !isUpToDate(node)) {
+        obstacles.add(node.name() + (node.answers() ? " runs release 0.1" : " does not answer"));
+      }
+    }
+    // Only a leader is sure to know all members.
+    for (ClusterView.Group group : view.groups()) {
+      if (group.leader() == null) {
+        obstacles.add(group.name() + " has no leader");
+      } else if (group.changing()) {
+        obstacles.add("the members of " + group.name() + " are changing");
+      }
+    }
+    if (!force) {
+      oldBalancers()
+          .forEach(
+              each -> obstacles.add("the balancer at " + each.getAddress() + " runs release 0.1"));
+    }
+    return obstacles;
+  }
+
+  private <T> List<T> longest(Function<NodeStatus, List<T>> list) {
+    return statuses().stream().map(list).max(Comparator.comparingInt(List::size)).orElse(List.of());
+  }
+
+  private List<NodeStatus> statuses() {
+    return view.nodes().stream()
+        .filter(ClusterView.Node::answers)
+        .map(ClusterView.Node::status)
+        .toList();
+  }
+}

@@ -1,0 +1,175 @@
+package dev.flotilla.control.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.NodeAnswer;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.admin.v1.BalancerStatus;
+import dev.flotilla.proto.admin.v1.MemberStatus;
+import dev.flotilla.proto.admin.v1.MembershipStatus;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.kv.v1.Settings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class FinalizationTest implements StateStore {
+  private static final List<RingGroup> RING =
+      List.of(new RingGroup(1, "g1", 1), new RingGroup(2, "g2", 1));
+  private static final List<GroupView.Member> MEMBERS =
+      List.of(
+          new GroupView.Member(1, "a:1"),
+          new GroupView.Member(2, "a:2"),
+          new GroupView.Member(3, "a:3"));
+  private static final Layout LAYOUT =
+      new Layout(
+          "c",
+          Ring.table(RING, 1),
+          RING.stream()
+              .map(on -> new GroupView(on.id(), on.name(), GroupKind.KV, MEMBERS))
+              .toList());
+
+  private final Map<Integer, NodeStatus.Builder> nodes =
+      new TreeMap<>(Map.of(1, node(1), 2, node(2), 3, node(3)));
+  private final List<String> steps = new ArrayList<>();
+  private ClusterState state = level2();
+  private List<RingGroup> ringInFile = RING;
+  private int failingDisk;
+
+  @Test
+  void everyFolderIsRaisedBeforeTheLevelAndARepetitionFinishesTheJob() {
+    failingDisk = 2;
+    assertThat(run(false)).isEqualTo(new Finalization.Interrupted(List.of("n2: disk full")));
+    assertThat(state.level()).isEqualTo(2);
+
+    failingDisk = 0;
+    assertThat(run(false)).isEqualTo(new Finalization.Done(true));
+    assertThat(run(false)).isEqualTo(new Finalization.Done(false));
+    assertThat(steps).containsExactly("n1", "n3", "n2", "meta");
+    assertThat(state.level()).isEqualTo(3);
+    assertThat(state.movesAllowed()).isFalse();
+  }
+
+  @Test
+  void aMemberThatIsOldOrDownStopsItEvenWithForce() {
+    nodes.get(2).clearNewestLevel();
+    nodes.remove(3);
+    assertThat(run(true))
+        .isEqualTo(new Finalization.Refused(List.of("n2 runs release 0.1", "n3 does not answer")));
+    assertThat(steps).isEmpty();
+  }
+
+  @Test
+  void anOldBalancerNeedsForce() {
+    nodes.get(3).addBalancers(BalancerStatus.newBuilder().setAddress("b:9"));
+    assertThat(run(false))
+        .isEqualTo(new Finalization.Refused(List.of("the balancer at b:9 runs release 0.1")));
+    assertThat(steps).isEmpty();
+    assertThat(run(true)).isEqualTo(new Finalization.Done(true));
+  }
+
+  @Test
+  void otherWeightsThanTheFoundingOnesAreRefusedBeforeAnyFolderIsRaised() {
+    ringInFile = List.of(new RingGroup(1, "g1", 2), RING.getLast());
+    assertThat(run(true)).isInstanceOf(Finalization.Refused.class);
+    assertThat(steps).isEmpty();
+  }
+
+  private Finalization.Result run(boolean force) {
+    Map<String, NodeAnswer> answers = new TreeMap<>();
+    for (GroupView.Member member : MEMBERS) {
+      NodeStatus.Builder status = nodes.get(member.node());
+      answers.put(
+          member.address(),
+          status == null
+              ? new NodeAnswer.Unreachable("down")
+              : new NodeAnswer.Answered(status.build()));
+    }
+    ClusterView view = ClusterView.of(ClusterView.EMPTY, 1, LAYOUT.groups(), answers);
+    return new Finalization(this, this::raise, genesis(ringInFile))
+        .run(new UpgradeReport(view), force)
+        .join();
+  }
+
+  private CompletableFuture<Optional<String>> raise(ClusterView.Node node, int format) {
+    if (node.id() == failingDisk) {
+      return CompletableFuture.completedFuture(Optional.of("disk full"));
+    }
+    nodes.get(node.id()).setFormat(format);
+    steps.add(node.name());
+    return CompletableFuture.completedFuture(Optional.empty());
+  }
+
+  @Override
+  public CompletableFuture<ClusterState> read() {
+    return CompletableFuture.completedFuture(state);
+  }
+
+  @Override
+  public CompletableFuture<OptionalLong> commit(StateChange change) {
+    steps.add("meta");
+    state = change.result();
+    return CompletableFuture.completedFuture(OptionalLong.of(state.revision()));
+  }
+
+  private static Genesis genesis(List<RingGroup> ring) {
+    return new Genesis(LAYOUT, ring, Settings.getDefaultInstance(), List.of());
+  }
+
+  private static ClusterState level2() {
+    SortedMap<String, MetaCopy.Entry> entries =
+        new TreeMap<>(genesis(RING).state().copy().entries());
+    entries
+        .keySet()
+        .removeIf(key -> !key.equals(StateKeys.SLOTS) && !key.startsWith(StateKeys.GROUPS));
+    return ClusterState.of(new MetaCopy(1, entries)).orElseThrow();
+  }
+
+  private static NodeStatus.Builder node(int id) {
+    NodeStatus.Builder node =
+        NodeStatus.newBuilder()
+            .setNode(id)
+            .setName("n" + id)
+            .setCluster("c")
+            .setNewestLevel(3)
+            .setFormat(2)
+            .setLevel(2);
+    for (RingGroup group : RING) {
+      ReplicaStatus.Builder replica =
+          node.addReplicasBuilder()
+              .setGroup(group.id())
+              .setGroupName(group.name())
+              .setRole(id == 1 ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
+              .setTerm(1)
+              .setLeader(1)
+              .setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_MEMBER)
+              .setMembershipSettled(true);
+      MEMBERS.forEach(member ->
+          replica.addMembers(
+              MemberStatus.newBuilder()
+                  .setNode(member.node())
+                  .setAddress(member.address())
+                  .setVoter(true)));
+    }
+    return node;
+  }
+}

@@ -1,0 +1,158 @@
+package dev.flotilla.launcher.admin;
+
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.upgrade.UpgradeReport;
+import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.cluster.ClusterUpgrade;
+import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.terminal.Table.Cell;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.admin.v1.BalancerStatus;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.server.json.Json;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "upgrade",
+    description = {
+      "Shows which version each process runs; with finalize, ends an upgrade.",
+      "",
+      "Restart the nodes one at a time with the new version, then the balancers. Until you",
+      "finalize, any of them can go back, and what is new in this version is switched off.",
+      "Finalizing needs every member of every group, cannot be undone, and may be repeated."
+    },
+    footer = {
+      "  flotilla upgrade                    versions, the cluster's level, clients of release 0.1",
+      "  flotilla upgrade finalize           after every process runs the new version",
+      "  flotilla upgrade finalize -c prod.yaml"
+    })
+public final class UpgradeCommand implements Callable<Integer> {
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final String OLD_VERSION = "0.1.0";
+
+  @Mixin private ClusterOptions options = new ClusterOptions();
+
+  @Parameters(paramLabel = "finalize", arity = "0..1", description = "Raises the cluster's level.")
+  private @Nullable String action;
+
+  @Option(names = "--force", description = "Finalizes although a balancer runs release 0.1.")
+  private boolean force;
+
+  private final Terminal terminal;
+
+  public UpgradeCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (action == null ? force : !action.equals("finalize")) {
+      throw CommandFailure.usage(
+          action == null ? "--force is for finalize." : "There is no action " + action + ".",
+          "As in: flotilla upgrade finalize");
+    }
+    try (ClusterConnection cluster = options.connect(TIMEOUT, false)) {
+      return action == null ? show(new UpgradeReport(cluster.fetchView())) : finish(cluster);
+    }
+  }
+
+  private int finish(ClusterConnection cluster) throws IOException, InterruptedException {
+    boolean changed = ClusterUpgrade.finalizeUpgrade(cluster, force);
+    if (options.cluster().file().isEmpty()) {
+      new DataDirectory(options.cluster().directory()).recordFormat();
+    }
+    options.print(
+        terminal,
+        Json.object("level", Levels.NEWEST, "changed", changed),
+        changed
+            ? "Finalized. The cluster has level " + Levels.NEWEST + "."
+            : "The cluster has level " + Levels.NEWEST + " already.");
+    return ExitCode.DONE;
+  }
+
+  private int show(UpgradeReport report) {
+    if (report.view().nodes().stream().noneMatch(ClusterView.Node::answers)) {
+      throw CommandFailure.noQuorum("No node answers.", "See flotilla status.");
+    }
+    boolean finalized = report.level() >= Levels.NEWEST;
+    List<String> obstacles = finalized ? List.of() : report.obstacles(false);
+    List<String> lines = new ArrayList<>(List.of(table(report).text(terminal), ""));
+    lines.add(
+        report.oldClients().isEmpty()
+            ? "No client of release 0.1 is connected."
+            : "Connections from clients of release 0.1, its nodes and balancers included: "
+                + String.join(", ", report.oldClients()));
+    String level = "The cluster has level " + report.level();
+    if (finalized) {
+      lines.add(terminal.green(level + ", the newest."));
+    } else if (obstacles.isEmpty()) {
+      lines.add(level + ". To end the upgrade, with no way back:");
+      lines.add(terminal.bold("  flotilla upgrade finalize" + options.cluster().argument()));
+    } else {
+      lines.add(level + ". It cannot be finalized yet: " + String.join("; ", obstacles) + ".");
+    }
+    options.print(
+        terminal,
+        Json.object(
+            "level", report.level(),
+            "newestLevel", Levels.NEWEST,
+            "nodes", report.view().nodes().stream().map(node -> document(report, node)).toList(),
+            "balancers",
+                report.balancers().stream()
+                    .map(
+                        each -> Json.object("address", each.getAddress(), "version", version(each)))
+                    .toList(),
+            "oldClients", report.oldClients(),
+            "obstacles", obstacles),
+        lines.toArray(String[]::new));
+    return ExitCode.DONE;
+  }
+
+  private Table table(UpgradeReport report) {
+    Table table = new Table("PROCESS", "ADDRESS", "VERSION", ">FORMAT", "");
+    for (ClusterView.Node node : report.view().nodes()) {
+      table.row(
+          node.name(),
+          node.address(),
+          node.answers() ? node.status().getVersion() : new Cell(node.problem(), terminal::red),
+          node.answers() ? format(node) : null,
+          report.isMember(node) ? "" : "in no group");
+    }
+    report
+        .balancers()
+        .forEach(each -> table.row("balancer", each.getAddress(), version(each), "", ""));
+    return table;
+  }
+
+  private static Map<String, @Nullable Object> document(
+      UpgradeReport report, ClusterView.Node node) {
+    return Json.object(
+        "node", node.name(),
+        "address", node.address(),
+        "member", report.isMember(node),
+        "version", node.answers() ? node.status().getVersion() : null,
+        "format", node.answers() ? format(node) : null);
+  }
+
+  private static int format(ClusterView.Node node) {
+    return Math.max(Levels.V0_1, node.status().getFormat());
+  }
+
+  private static String version(BalancerStatus balancer) {
+    String version = balancer.getProgram().getVersion();
+    return version.isEmpty() ? OLD_VERSION : version;
+  }
+}

@@ -1,0 +1,67 @@
+package dev.flotilla.launcher.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Both earlier programs refuse data of this version, and change nothing in it. */
+final class EarlierProgramsIT {
+  @TempDir Path temp;
+  private final int base = FreePorts.base();
+
+  @Test
+  void aNewDirectoryIsRefused() throws Exception {
+    assertRefusedAfterUp(temp.resolve("data"));
+  }
+
+  @Test
+  void upFinalizesADirectoryOfFormat2ByItself() throws Exception {
+    assertRefusedAfterUp(RecordedData.unpack("format-2-killed", temp));
+  }
+
+  @Test
+  void upMigratesADirectoryOfFormat1() throws Exception {
+    assertRefusedAfterUp(RecordedData.unpack("format-1-killed", temp));
+  }
+
+  private void assertRefusedAfterUp(Path data) throws Exception {
+    String[] up = {
+      "up", "--groups", "2", "--nodes", "3", "--base-port", "" + base, "--data-dir", data.toString()
+    };
+    try (Processes processes = new Processes(temp)) {
+      processes.start("up", Release.THIS.command(up));
+      processes.await("up", "Ready in");
+      processes.stop("up");
+    }
+    assertThat(Files.readString(temp.resolve("up.out"))).doesNotContain("warning");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 3 ");
+
+    var before = RecordedData.checksums(data);
+    for (Release earlier : List.of(Release.ofFormat2(), Release.ofFormat1())) {
+      assertThat(earlier.run(up).exitCode()).isEqualTo(78);
+      Release.Ran node = earlier.run("node", "--name", "n1", "--config", fileFor(data));
+      assertThat(node.exitCode()).as(node.output()).isEqualTo(70);
+      assertThat(node.output()).contains("keep this folder");
+      assertThat(RecordedData.checksums(data)).isEqualTo(before);
+    }
+  }
+
+  /** An operator's own file, which every release can read. */
+  private String fileFor(Path data) throws IOException {
+    String cluster = Files.readAllLines(data.resolve("n1/IDENTITY")).get(1).replace("cluster ", "");
+    String text =
+        """
+        cluster: %s
+        groups: [{name: g1, nodes: [n1]}]
+        nodes: [{name: n1, grpc: "127.0.0.1:%d", directory: "%s"}]
+        """
+            .formatted(cluster, base - 1_079, data.resolve("n1"));
+    return Files.writeString(temp.resolve("own.yaml"), text).toString();
+  }
+}

@@ -1,0 +1,94 @@
+package dev.flotilla.launcher.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A built checkout of this or an earlier version. */
+record Release(Path root) {
+  static final Release THIS = new Release(Path.of("..").toAbsolutePath().normalize());
+
+  private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);
+
+  record Ran(int exitCode, String output) {}
+
+  static Release ofFormat1() throws IOException, InterruptedException {
+    return of("1f050935");
+  }
+
+  static Release ofFormat2() throws IOException, InterruptedException {
+    return of("cac1a9d0");
+  }
+
+  /**
+   * Builds a commit below {@code target}, unless that is done or {@code -Dflotilla.release.COMMIT}
+   * names a built checkout. Skips the test when the clone lacks the commit.
+   */
+  private static Release of(String commit) throws IOException, InterruptedException {
+    String ready = System.getProperty("flotilla.release." + commit);
+    Release release =
+        new Release(Path.of(ready == null ? "target/releases/" + commit : ready).toAbsolutePath());
+    if (ready != null || Files.exists(release.root.resolve("BUILT"))) {
+      return release;
+    }
+    Files.createDirectories(release.root);
+    Path tar = release.root.resolve("sources.tar");
+    Ran archive =
+        run(
+            new ProcessBuilder(
+                "git", "-C", THIS.root.toString(), "archive", "-o", tar.toString(), commit),
+            COMMAND_TIMEOUT);
+    assumeTrue(archive.exitCode() == 0, "this clone lacks " + commit + ": " + archive.output());
+    // The start script builds what it lacks.
+    ProcessBuilder build =
+        new ProcessBuilder("sh", "-c", "tar xf sources.tar && ./flotilla --version && touch BUILT")
+            .directory(release.root.toFile());
+    build.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    build.environment().put("FLOTILLA_START_CACHE", "off");
+    build.environment().put("MAVEN_OPTS", "-Dmaven.test.skip -Dspotless.check.skip");
+    Ran built = run(build, BUILD_TIMEOUT);
+    assertThat(built.exitCode()).as(built.output()).isZero();
+    return release;
+  }
+
+  String classPath() {
+    return root.resolve("launcher/target/flotilla/lib") + "/*";
+  }
+
+  ProcessBuilder command(String... arguments) {
+    List<String> command = new ArrayList<>(List.of(root.resolve("flotilla").toString()));
+    command.addAll(List.of(arguments));
+    ProcessBuilder builder = new ProcessBuilder(command);
+    builder.environment().put("FLOTILLA_PREPARED", "1");
+    builder.environment().put("FLOTILLA_START_CACHE", "off");
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    return builder;
+  }
+
+  /** Runs {@code flotilla} to its end. */
+  Ran run(String... arguments) throws IOException, InterruptedException {
+    return run(command(arguments), COMMAND_TIMEOUT);
+  }
+
+  private static Ran run(ProcessBuilder builder, Duration timeout)
+      throws IOException, InterruptedException {
+    Path output = Files.createTempFile("flotilla-release", ".out");
+    Process process = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+    try {
+      boolean ended = process.waitFor(timeout);
+      assertThat(ended).as("%s ends: %s", builder.command(), Files.readString(output)).isTrue();
+      return new Ran(process.exitValue(), Files.readString(output));
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+      Files.delete(output);
+    }
+  }
+}
