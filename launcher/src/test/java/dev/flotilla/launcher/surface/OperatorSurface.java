@@ -83,7 +83,11 @@ final class OperatorSurface {
     for (Map.Entry<String, JsonNode> path : api.path("paths").properties()) {
       for (String method : path.getValue().propertyNames()) {
         if (method.matches("get|head|put|post|delete")) {
-          lines.add("route " + method.toUpperCase(Locale.ROOT) + " " + path.getKey());
+          lines.add(
+              "route "
+                  + method.toUpperCase(Locale.ROOT)
+                  + " "
+                  + path.getKey().replaceAll("\\{\\w+}", "{}"));
         }
       }
     }
