@@ -64,14 +64,13 @@ final class Attempt {
     Copy copy = new Copy(context, begun, limits, served);
     var _ = served.thenRun(() -> copy.frozenAtNanos().ifPresent(this::pausedSince));
     return copy.run()
-        .handle((seal, failure) -> {
-          if (failure != null) {
-            return records.abort(failed(MoveFailure.of(failure)));
-          }
+        .thenCompose(seal -> {
           limits = limits.afterSuccess(context.settings());
-          return records.commit(begun, seal);
+          return records.commit(begun, seal).thenApply(_ -> true);
         })
-        .thenCompose(decided -> decided.thenCompose(_ -> complete()));
+        .exceptionallyCompose(failure ->
+            records.abort(failed(MoveFailure.of(failure))).thenApply(_ -> false))
+        .thenCompose(_ -> complete());
   }
 
   private void pausedSince(long frozenAtNanos) {

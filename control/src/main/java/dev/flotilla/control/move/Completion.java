@@ -69,11 +69,13 @@ final class Completion {
             tell(target, step().setActivate(activate)).thenRun(served),
             tell(source, step().setRelease(Release.newBuilder().setEpoch(move.getEpoch()))))
         .thenCompose(_ -> insist(this::verify))
-        .thenCompose(_ ->
-            // Two at a time keep the source busy while an answer travels.
-            move.getKeys() > context.settings().trimRecords()
-                ? CompletableFuture.allOf(trim(source), trim(source))
-                : trim(source));
+        .thenCompose(_ -> {
+          // Two at a time keep the source busy while an answer travels.
+          CompletableFuture<@Nullable Void> first = trim(source);
+          return move.getKeys() > context.settings().trimRecords()
+              ? CompletableFuture.allOf(first, trim(source))
+              : first;
+        });
   }
 
   private static MoveCommand.Builder step() {
