@@ -114,7 +114,7 @@ final class Attempt {
         .thenCompose(_ -> records.end(decided, pauseNanos))
         .thenApply(ended -> {
           if (ended && committed) {
-            LOG.info("event=move-done {} keys={}", describe(), decided.getKeys());
+            LOG.info("event=move-done {} keys={} pause_ms={}", describe(), decided.getKeys(), TimeUnit.NANOSECONDS.toMillis(pauseNanos));
             listener.completed(decided);
           }
           return ended;

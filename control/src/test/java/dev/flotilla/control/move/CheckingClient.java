@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
  * the command again, often to the slot's next owner.
  */
 final class CheckingClient {
-  private static final int KEYS = 60;
+  private static final int KEYS = 20;
 
   private final MoveScene scene;
   private final int id;
+  private final List<String> tags;
   private final Map<String, Long> counters = new TreeMap<>();
   private final Map<String, Long> revisions = new TreeMap<>();
   private long seq;
@@ -34,7 +35,8 @@ final class CheckingClient {
   CheckingClient(MoveScene scene, int id) {
     this.scene = scene;
     this.id = id;
-    scene.every(4, this::step);
+    tags = scene.movingTags(KEYS);
+    scene.every(8, this::step);
   }
 
   private void step() {
@@ -62,7 +64,7 @@ final class CheckingClient {
   private Command next() {
     int choice = scene.random.nextInt(10);
     // Clients share slots.
-    key = "{" + scene.random.nextInt(KEYS) + "}" + id + (choice == 0 ? "-expires" : "");
+    key = tags.get(scene.random.nextInt(KEYS)) + id + (choice == 0 ? "-expires" : "");
     ByteString bytes = ByteString.copyFromUtf8(key);
     Command.Builder command = Command.newBuilder().setClientIdLow(id).setSeq(++seq);
     switch (choice) {

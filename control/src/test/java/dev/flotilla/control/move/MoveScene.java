@@ -42,12 +42,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * Real drivers and state machines on manual time, with a network that a seed or a test disturbs.
  */
 final class MoveScene implements GroupCalls, StateStore, MoveListener {
   static final KvSettings SHORT_SESSIONS = new KvSettings(4_096, 1 << 20, 16, 20_000, 20_000);
+
+  /** Of groups 1 and 2. Large, so that a weight of 1 takes few slots. */
+  static final int WEIGHT = 12;
 
   enum Fault {
     NONE,
@@ -85,6 +89,8 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
     random = new Random(seed);
     cluster = new FakeCluster(3, 3);
     environment = cluster.environment();
+    setWeight(1, WEIGHT);
+    setWeight(2, WEIGHT);
     setWeight(3, 0);
     cluster.finishMoves();
     for (int id = 1; id <= 3; id++) {
@@ -178,12 +184,15 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
 
   /** A hash tag of a slot that the ring takes from its owner. */
   String movingTag() {
-    for (int i = 0; ; i++) {
-      String tag = "{" + i + "}";
-      if (ownerOf(tag) != cluster.state.wantedSlots().groupOf(slotOf(tag))) {
-        return tag;
-      }
-    }
+    return movingTags(1).getFirst();
+  }
+
+  List<String> movingTags(int count) {
+    return IntStream.range(0, Slots.COUNT)
+        .mapToObj(i -> "{" + i + "}")
+        .filter(tag -> ownerOf(tag) != cluster.state.wantedSlots().groupOf(slotOf(tag)))
+        .limit(count)
+        .toList();
   }
 
   CommandResult execute(int group, Command command) {

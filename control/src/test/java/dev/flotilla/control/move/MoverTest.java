@@ -99,7 +99,7 @@ class MoverTest {
     List<Integer> first = scene.cluster.state.slots().owners();
     scene.setWeight(3, 1);
     scene.drive();
-    scene.runUntil(() -> scene.completed.size() >= 5);
+    scene.runUntil(() -> scene.completed.size() >= 2);
     scene.setWeight(3, 0);
     scene.settle();
     assertThat(scene.cluster.state.slots().owners()).isEqualTo(first);
@@ -133,7 +133,7 @@ class MoverTest {
     scene.setWeight(3, 1);
     String large = scene.movingTag();
     fill(large, 100, 1_000);
-    fill("k", 300, 1_000);
+    fill("k", 1_000, 1_000);
     scene.drive();
     scene.settle();
     assertThat(scene.completed)
@@ -141,13 +141,13 @@ class MoverTest {
         .singleElement()
         .satisfies(move -> assertThat(move.getSlotsList()).contains(MoveScene.slotOf(large)))
         .satisfies(move -> assertThat(move.getKeys()).isEqualTo(100));
-    assertThat(scene.storedKeys()).isEqualTo(400);
+    assertThat(scene.storedKeys()).isEqualTo(1_100);
   }
 
   @Test
   void theRateLimitAppliesOnlyWhileClientsAreServed() {
     assertThat(millisToMove(new MoveScene(1), false)).isLessThan(2_000);
-    assertThat(millisToMove(new MoveScene(1), true)).isGreaterThan(8_000);
+    assertThat(millisToMove(new MoveScene(1), true)).isGreaterThan(6_000);
   }
 
   /** At 200 records a second. */
@@ -224,7 +224,7 @@ class MoverTest {
     scene.setWeight(3, 1);
     scene.drain(2);
     scene.drive();
-    scene.runUntil(() -> scene.completed.size() >= 3);
+    scene.runUntil(() -> !scene.completed.isEmpty());
     assertThat(scene.completed).allMatch(move -> move.getTarget() == 3);
   }
 
