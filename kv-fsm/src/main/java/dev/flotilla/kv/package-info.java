@@ -2,6 +2,14 @@
  * The replicated key-value state machine: slots, revisions, sessions, expiry. A deterministic
  * function of the log: no clock but the entries' timestamps, no randomness, no threads, no files.
  * {@link dev.flotilla.kv.RecordFormat} defines the stored records.
+ *
+ * <p>Slots move between groups by the protocol that the package {@code dev.flotilla.control.move}
+ * describes. Here {@code MoveExecutor} applies its steps, {@code Exporter} makes its pages, and
+ * {@code Transfers} is the replicated state of both directions.
+ *
+ * <p>A replica stops at a node's own command that it does not know. A client's unknown command is
+ * refused by every replica alike, so a client cannot stop one. A new command for clients therefore
+ * needs an own command that switches it on: older replicas stop there instead of diverging.
  */
 @NullMarked
 package dev.flotilla.kv;

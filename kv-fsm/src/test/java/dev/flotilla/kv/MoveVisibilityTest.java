@@ -32,7 +32,8 @@ class MoveVisibilityTest {
     return replica.query(query.build());
   }
 
-  private static dev.flotilla.proto.mvcc.v1.QueryResult history(KvReplica replica, Query.Builder query) {
+  private static dev.flotilla.proto.mvcc.v1.QueryResult history(
+      KvReplica replica, Query.Builder query) {
     byte[] answer = replica.machine.query(query.build().toByteArray(), 0);
     return Objects.requireNonNull(
         Messages.parse(dev.flotilla.proto.mvcc.v1.QueryResult.parser(), answer));
@@ -121,7 +122,8 @@ class MoveVisibilityTest {
               List.of(
                   replica.query(Commands.list("", 10)).getMessage(),
                   history(replica, Query.newBuilder().setState(GetState.newBuilder())).getMessage(),
-                  history(replica, Query.newBuilder().setEvents(ReadEvents.newBuilder())).getMessage()))
+                  history(replica, Query.newBuilder().setEvents(ReadEvents.newBuilder()))
+                      .getMessage()))
           .allMatch(message -> message.contains("update the client jar"));
     }
   }
@@ -130,7 +132,8 @@ class MoveVisibilityTest {
   void fromAClientTheStepsOfAMoveAreUnknownOperations() {
     source.apply(put("{t}a", "v"));
     long before = source.machine.stateHash();
-    for (MoveCommand step : List.of(move.freeze(), move.release(), move.abort(true), move.trim(9))) {
+    for (MoveCommand step :
+        List.of(move.freeze(), move.release(), move.abort(true), move.trim(9))) {
       assertThat(source.applyBytes(step.toByteArray()).getFirst().getStatus())
           .isEqualTo(Status.STATUS_INVALID);
     }
@@ -142,7 +145,8 @@ class MoveVisibilityTest {
   /** Replicas that know nothing of moves skip these fields, and stored logs may hold them. */
   @Test
   void theFieldsOfAMoveDoNotChangeAClientsCommand() {
-    byte[] bytes = put("{t}a", "v").toByteString().concat(move.freeze().toByteString()).toByteArray();
+    byte[] bytes =
+        put("{t}a", "v").toByteString().concat(move.freeze().toByteString()).toByteArray();
     assertThat(source.applyBytes(bytes).getFirst().getStatus()).isEqualTo(Status.STATUS_OK);
     assertThat(source.value("{t}a")).isEqualTo("v");
   }

@@ -68,8 +68,8 @@ final class Attempt {
           limits = limits.afterSuccess(context.settings());
           return records.commit(begun, seal).thenApply(_ -> true);
         })
-        .exceptionallyCompose(failure ->
-            records.abort(failed(MoveFailure.of(failure))).thenApply(_ -> false))
+        .exceptionallyCompose(
+            failure -> records.abort(failed(MoveFailure.of(failure))).thenApply(_ -> false))
         .thenCompose(_ -> complete());
   }
 
@@ -114,7 +114,11 @@ final class Attempt {
         .thenCompose(_ -> records.end(decided, pauseNanos))
         .thenApply(ended -> {
           if (ended && committed) {
-            LOG.info("event=move-done {} keys={} pause_ms={}", describe(), decided.getKeys(), TimeUnit.NANOSECONDS.toMillis(pauseNanos));
+            LOG.info(
+                "event=move-done {} keys={} pause_ms={}",
+                describe(),
+                decided.getKeys(),
+                TimeUnit.NANOSECONDS.toMillis(pauseNanos));
             listener.completed(decided);
           }
           return ended;

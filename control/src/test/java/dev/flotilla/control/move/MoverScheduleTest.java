@@ -40,7 +40,8 @@ class MoverScheduleTest {
       int group = 1 + scene.random.nextInt(3);
       switch (scene.random.nextInt(8)) {
         case 0, 1 -> scene.group(group).failOver();
-        case 2 -> scene.setWeight(group, (group == 3 ? 0 : MoveScene.WEIGHT) + scene.random.nextInt(2));
+        case 2 ->
+            scene.setWeight(group, (group == 3 ? 0 : MoveScene.WEIGHT) + scene.random.nextInt(2));
         case 3 -> drivers.add(scene.drive());
         case 4 -> scene.group(group).skewMillis = Math.min(150, scene.group(group).skewMillis + 50);
         default -> {}

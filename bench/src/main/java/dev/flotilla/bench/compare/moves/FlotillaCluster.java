@@ -25,7 +25,8 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private static final Pattern PAUSE = Pattern.compile("event=move-done .* pause_ms=(\\d+)");
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
-  private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final String balancer;
   private final Path directory;
   private final FlotillaClient client;
@@ -53,7 +54,9 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
     return after;
   }
 
-  /** How long each move of {@link #grow} froze its slots, as the driver has logged it; ascending. */
+  /**
+   * How long each move of {@link #grow} froze its slots, as the driver has logged it; ascending.
+   */
   List<Long> pausesMillis() {
     return pausesMillis;
   }
@@ -122,7 +125,8 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
 
   private List<Long> loggedPauses() throws IOException {
     List<Long> pauses = new ArrayList<>();
-    try (Stream<Path> files = Files.find(directory, 3, (path, _) -> path.toString().endsWith(".log"))) {
+    try (Stream<Path> files =
+        Files.find(directory, 3, (path, _) -> path.toString().endsWith(".log"))) {
       for (Path log : files.filter(Files::isRegularFile).toList()) {
         PAUSE
             .matcher(Files.readString(log, StandardCharsets.ISO_8859_1))

@@ -19,8 +19,8 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Fills a cluster, grows it under load and shrinks it without. Each client sets and gets random keys
- * of its own, in equal parts, and checks that a get returns its last set.
+ * Fills a cluster, grows it under load and shrinks it without. Each client sets and gets random
+ * keys of its own, in equal parts, and checks that a get returns its last set.
  */
 final class MoveTrial {
   /** What clients saw of the requests that began in one part of the trial. */

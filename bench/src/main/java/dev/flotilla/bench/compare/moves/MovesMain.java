@@ -77,7 +77,13 @@ public final class MovesMain implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (groups < 1 || groups > 16 || clients < 1 || keys < clients || valueBytes < 16 || warmup < 0 || seconds < 1) {
+    if (groups < 1
+        || groups > 16
+        || clients < 1
+        || keys < clients
+        || valueBytes < 16
+        || warmup < 0
+        || seconds < 1) {
       throw new ParameterException(
           spec.commandLine(),
           "It needs 1 to 16 groups, a key for each client, values of 16 bytes and a second to measure.");
@@ -118,16 +124,24 @@ public final class MovesMain implements Callable<Integer> {
         .run(Duration.ofSeconds(warmup), Duration.ofSeconds(seconds));
   }
 
-  private void report(String system, MoveTrial.Result result, List<Integer> before, List<Integer> after) {
+  private void report(
+      String system, MoveTrial.Result result, List<Integer> before, List<Integer> after) {
     IntPredicate moved = slot -> !before.get(slot).equals(after.get(slot));
-    int[] movedKeys = IntStream.range(0, keys).filter(key -> moved.test(MoveTrial.slotOf(key))).toArray();
-    long bytes = IntStream.of(movedKeys).mapToLong(key -> MoveTrial.key(key).length() + valueBytes).sum();
+    int[] movedKeys =
+        IntStream.range(0, keys).filter(key -> moved.test(MoveTrial.slotOf(key))).toArray();
+    long bytes =
+        IntStream.of(movedKeys).mapToLong(key -> MoveTrial.key(key).length() + valueBytes).sum();
     print(
         "%s: %d slots with %d keys (%.1f MB) move",
-        system, IntStream.range(0, Slots.COUNT).filter(moved).count(), movedKeys.length, bytes / 1e6);
+        system,
+        IntStream.range(0, Slots.COUNT).filter(moved).count(),
+        movedKeys.length,
+        bytes / 1e6);
     report("before", result.before(), moved);
     report("during", result.during(), moved);
-    print("  throughput during / before: %.2f", result.during().perSecond() / result.before().perSecond());
+    print(
+        "  throughput during / before: %.2f",
+        result.during().perSecond() / result.before().perSecond());
     double idle = result.shrinkSeconds();
     print(
         "  back without load: %.2f s, %.0f keys/s, %.1f MB/s",
@@ -167,6 +181,8 @@ public final class MovesMain implements Callable<Integer> {
 
   @SuppressWarnings("AnnotateFormatMethod") // its annotation is not a dependency
   private void print(String format, Object... arguments) {
-    spec.commandLine().getOut().println(String.format(Locale.ROOT, format, arguments).stripTrailing());
+    spec.commandLine()
+        .getOut()
+        .println(String.format(Locale.ROOT, format, arguments).stripTrailing());
   }
 }

@@ -25,7 +25,9 @@ final class RespConnection implements AutoCloseable {
     in = new BufferedInputStream(socket.getInputStream());
   }
 
-  /** Returns the reply as text: an error begins with "-", and an array's items are joined by spaces. */
+  /**
+   * Returns the reply as text: an error begins with "-", and an array's items are joined by spaces.
+   */
   String call(List<String> command) throws IOException {
     StringBuilder request = new StringBuilder("*").append(command.size()).append("\r\n");
     for (String word : command) {

@@ -54,7 +54,9 @@ final class ValkeyCluster implements GrowingCluster {
     int servers = SERVERS_PER_GROUP * groups.size();
     for (int port = firstPort; port < firstPort + servers; port++) {
       launch(program, processes, port, port + servers);
-      admin(port, List.of("CLUSTER", "MEET", "127.0.0.1", "" + firstPort, "" + (firstPort + servers)));
+      admin(
+          port,
+          List.of("CLUSTER", "MEET", "127.0.0.1", "" + firstPort, "" + (firstPort + servers)));
     }
     for (int group : groups) {
       List<String> ranges = ranges(slot -> before.get(slot) == group);
@@ -152,14 +154,18 @@ final class ValkeyCluster implements GrowingCluster {
     migrate(after, before);
   }
 
-  /** One pair at a time: all share a group, which takes part in one of Flotilla's moves at a time. */
-  private void migrate(List<Integer> from, List<Integer> to) throws IOException, InterruptedException {
+  /**
+   * One pair at a time: all share a group, which takes part in one of Flotilla's moves at a time.
+   */
+  private void migrate(List<Integer> from, List<Integer> to)
+      throws IOException, InterruptedException {
     for (int source : groups) {
       for (int target : groups) {
         List<String> ranges = ranges(slot -> from.get(slot) == source && to.get(slot) == target);
         if (source != target && !ranges.isEmpty()) {
           List<String> arguments = concat(ranges, List.of("NODE", idOf(target)));
-          admin(primary(source), concat(List.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"), arguments));
+          admin(
+              primary(source), concat(List.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"), arguments));
           Await.until("Valkey has moved the slots", () -> hasMigrated(source));
         }
       }
