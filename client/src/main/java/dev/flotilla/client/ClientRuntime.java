@@ -1,5 +1,9 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.discovery.Rediscovery;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.client.routing.RangeDelete.Progress;
+import dev.flotilla.client.routing.RangeDelete;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import dev.flotilla.client.routing.WatchPosition;
@@ -85,7 +89,11 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   private ClientRuntime(
-      Network network, ThreadTimer timer, @Nullable Credentials credentials, Layout layout) {
+      Network network,
+      ThreadTimer timer,
+      @Nullable Credentials credentials,
+      Layout layout,
+      List<String> addresses) {
     this.network = network;
     this.credentials = credentials;
     this.timer = timer;
@@ -106,8 +114,17 @@ final class ClientRuntime implements AutoCloseable {
     TaskLoop loop = new TaskLoop(this::onLoop, environment);
     this.watches =
         new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
+    Rediscovery.attach(router, () -> discoverAgain(addresses, environment), timer);
     router.warmUp();
     this.layout = MetaLayout.follow(router, environment);
+  }
+
+  /** With sources of its own, so that no HTTP client and its threads stay in between. */
+  private CompletableFuture<Layout> discoverAgain(
+      List<String> addresses, RouterEnvironment environment) {
+    LayoutSources sources = new LayoutSources(addresses, network, credentials);
+    return Discovery.askOnce(sources.all(), router.layout().clusterId(), environment)
+        .whenComplete((_, _) -> sources.close());
   }
 
   /** The network has one loop, so tasks run one after another. */
@@ -148,7 +165,7 @@ final class ClientRuntime implements AutoCloseable {
     ThreadTimer timer = new ThreadTimer("flotilla-client-timer");
     try (LayoutSources sources = new LayoutSources(addresses, network, credentials)) {
       Layout layout = Discovery.find(sources.all(), clusterId, timeout, environment(timer)).get();
-      return new ClientRuntime(network, timer, credentials, layout);
+      return new ClientRuntime(network, timer, credentials, layout, addresses);
     } catch (ExecutionException e) {
       close(network, timer, credentials);
       Throwable cause = e.getCause() == null ? e : e.getCause();
@@ -277,6 +294,33 @@ final class ClientRuntime implements AutoCloseable {
     return KeyWatches.positionOf(result);
   }
 
+  /** See {@link FlotillaClient#deletePrefix}. */
+  long delete(KeyInterval keys, CallOptions options) {
+    if (options.identity() != null) {
+      throw new NotAppliedException(
+          Outcome.Reason.INVALID, "a delete by prefix is many writes, so it takes no identity");
+    }
+    RangeDelete deletes = new RangeDelete(router, walk);
+    Progress progress = Progress.start(keys);
+    while (!progress.isOver()) {
+      Progress before = progress;
+      progress =
+          awaitSteps(
+              () -> {
+                CompletableFuture<Progress> step =
+                    deletes.step(before, RangeDelete.MAX_STEP_KEYS, options.timeoutNanos());
+                return untilClosed(true, step, closing -> step.complete(before.failed(closing)));
+              },
+              message ->
+                  before.failed(
+                      KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, true, message)));
+    }
+    if (progress.failure() != null) {
+      throw KeyspaceCalls.unanswered(progress.failure());
+    }
+    return progress.deleted();
+  }
+
   void after(long delayNanos, Runnable task) {
     timer.after(Math.max(0, delayNanos), task);
   }
@@ -315,7 +359,7 @@ final class ClientRuntime implements AutoCloseable {
         message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, command, message));
   }
 
-  /** Runs and awaits several reads in a row, each of which ends by its own deadline. */
+  /** Runs and awaits several requests in a row, each of which ends by its own deadline. */
   <T> T awaitSteps(Supplier<CompletableFuture<T>> steps, Function<String, T> unanswered) {
     checkMayBlock();
     return await(

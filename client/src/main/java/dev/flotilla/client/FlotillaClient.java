@@ -163,6 +163,37 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
+   * Deletes all keys with a prefix, in steps of up to 1,000 keys. It is not a transaction: a key
+   * that is written meanwhile may stay. The timeout applies to each request, not to the whole call.
+   *
+   * {@snippet :
+   * long deleted = client.deletePrefix("session:");
+   * }
+   *
+   * @return how many keys it deleted
+   * @throws IllegalArgumentException when the prefix is empty; see {@link #deleteAll}
+   * @throws NotAppliedException when it failed and deleted nothing
+   * @throws UnknownOutcomeException when it stopped midway; call it again to delete the rest
+   */
+  public long deletePrefix(String prefix) {
+    if (prefix.isEmpty()) {
+      throw new IllegalArgumentException("the prefix is empty; deleteAll() deletes every key");
+    }
+    return cluster.delete(KeyInterval.ofPrefix(Utf8.of(prefix)), options);
+  }
+
+  /**
+   * Deletes every sharded key, like {@link #deletePrefix}. The keys of a {@link Keyspace} stay.
+   *
+   * {@snippet :
+   * long deleted = client.deleteAll();
+   * }
+   */
+  public long deleteAll() {
+    return cluster.delete(KeyInterval.ofPrefix(Utf8.of("")), options);
+  }
+
+  /**
    * Deletes a key and returns its last value, in one step; see {@link Request#getAndDelete}.
    *
    * {@snippet :

@@ -188,7 +188,7 @@ final class KeyspaceCalls {
     }
   }
 
-  private static FlotillaException unanswered(MvccAnswer answer) {
+  static FlotillaException unanswered(MvccAnswer answer) {
     if (!(answer instanceof KvAnswer.Failed failed)) {
       throw new IllegalStateException("unexpected answer type: " + answer);
     }

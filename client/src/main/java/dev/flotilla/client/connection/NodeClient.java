@@ -2,6 +2,7 @@ package dev.flotilla.client.connection;
 
 import static dev.flotilla.client.connection.PendingRequest.notApplied;
 
+import java.util.Objects;
 import dev.flotilla.proto.level.Levels;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
@@ -428,7 +429,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       stream = null;
       connected = false;
       String reason =
-          status.getDescription() == null ? status.getCode().name() : status.getDescription();
+          TlsFailures.describe(status.getCause())
+              .orElse(Objects.requireNonNullElse(status.getDescription(), status.getCode().name()));
       if (!reason.equals(disconnectReason)) {
         log.info("stream to node {} ended: {} {}", address, status.getCode(), reason);
         disconnectReason = reason;

@@ -1,5 +1,7 @@
 package dev.flotilla.client.discovery;
 
+import java.nio.charset.StandardCharsets;
+import dev.flotilla.client.connection.TlsFailures;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.net.URI;
@@ -32,7 +34,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
           }
           String type = response.headers().firstValue("Content-Type").orElse("");
           if (response.statusCode() != 200 || !type.equals(CONTENT_TYPE)) {
-            throw failed(reason(response.statusCode()));
+            throw failed(reason(response));
           }
           try {
             return ClusterLayout.parseFrom(response.body());
@@ -48,15 +50,22 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     }
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
     return cause instanceof HttpTimeoutException
-        ? "no answer in time"
-        : "this is not a Flotilla balancer";
+        ? DiscoveryException.NO_ANSWER
+        : TlsFailures.describe(failure).orElse("this is not a Flotilla balancer");
   }
 
-  private static String reason(int status) {
+  private static String reason(HttpResponse<byte[]> response) {
+    int status = response.statusCode();
     String reason =
         switch (status) {
+          case 400 ->
+              new String(response.body(), StandardCharsets.UTF_8).contains("speaks https")
+                  ? "it requires TLS; use https:// and a client certificate"
+                  : "this is not a Flotilla balancer";
           case 401 -> "it requires a login; connect with TLS and a client certificate";
           case 403 -> "it denies access";
+          case 421 -> "it does not answer to this host name";
+          case 502, 503, 504 -> "it is not ready, or a proxy cannot reach it";
           default -> "this is not a Flotilla balancer";
         };
     return reason + " (HTTP " + status + ")";

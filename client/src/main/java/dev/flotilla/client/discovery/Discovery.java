@@ -60,11 +60,24 @@ public final class Discovery {
     return discovery.found;
   }
 
+  /** Like {@link #find}, but asks each source once. */
+  public static CompletableFuture<Layout> askOnce(
+      List<LayoutSource> sources, String clusterId, RouterEnvironment environment) {
+    Discovery discovery =
+        new Discovery(sources, clusterId, Duration.ofNanos(ASK_TIMEOUT_NANOS), environment);
+    var _ = discovery.askEach().thenRun(discovery::fail);
+    return discovery.found;
+  }
+
   private void queryAll() {
+    var _ = askEach().thenRun(this::retryOrFail);
+  }
+
+  private CompletableFuture<Void> askEach() {
     long leftNanos = Math.max(1, deadlineNanos - environment.ticker().nanoTime());
     CompletableFuture<?>[] queries = new CompletableFuture<?>[sources.size()];
     Arrays.setAll(queries, i -> query(i, leftNanos));
-    CompletableFuture.allOf(queries).thenRun(this::retryOrFail);
+    return CompletableFuture.allOf(queries);
   }
 
   private CompletableFuture<Void> query(int i, long leftNanos) {
@@ -76,7 +89,7 @@ public final class Discovery {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
           // The last attempt may be too short for an answer; its timeout must not hide the real
           // reason.
-          if (leftNanos >= ASK_TIMEOUT_NANOS || failures.get(i) == null) {
+          if (failures.get(i) == null || !DiscoveryException.NO_ANSWER.equals(cause.getMessage())) {
             failures.set(i, source + ": " + cause.getMessage());
           }
           return null;
@@ -88,7 +101,8 @@ public final class Discovery {
       found.completeExceptionally(
           new DiscoveryException(
               "%s belongs to cluster '%s', not to '%s'"
-                  .formatted(source, layout.getClusterId(), clusterId)));
+                  .formatted(source, layout.getClusterId(), clusterId),
+              true));
     } else {
       found.complete(Layout.of(layout));
     }
@@ -99,15 +113,19 @@ public final class Discovery {
       return;
     }
     if (environment.ticker().nanoTime() + PAUSE_NANOS >= deadlineNanos) {
-      String reasons =
-          IntStream.range(0, sources.size())
-              .mapToObj(failures::get)
-              .collect(Collectors.joining("; "));
-      found.completeExceptionally(
-          new DiscoveryException(
-              "no cluster was found within " + timeout.toMillis() + " ms. " + reasons));
-      return;
+      fail();
+    } else {
+      environment.timer().after(PAUSE_NANOS, this::queryAll);
     }
-    environment.timer().after(PAUSE_NANOS, this::queryAll);
+  }
+
+  private void fail() {
+    String reasons =
+        IntStream.range(0, sources.size())
+            .mapToObj(failures::get)
+            .collect(Collectors.joining("; "));
+    found.completeExceptionally(
+        new DiscoveryException(
+            "no cluster was found within " + timeout.toMillis() + " ms. " + reasons));
   }
 }

@@ -8,8 +8,23 @@ import org.jspecify.annotations.Nullable;
 public final class DiscoveryException extends Exception {
   private static final long serialVersionUID = 1L;
 
+  /** Says little about the address, so any other reason replaces it. */
+  static final String NO_ANSWER = "no answer in time";
+
+  private final boolean otherCluster;
+
   DiscoveryException(String message) {
+    this(message, false);
+  }
+
+  DiscoveryException(String message, boolean otherCluster) {
     super(message);
+    this.otherCluster = otherCluster;
+  }
+
+  /** Whether an address answered for another cluster than the expected one. */
+  boolean isOtherCluster() {
+    return otherCluster;
   }
 
   /** Whether the connection was refused or the host name is unknown. */

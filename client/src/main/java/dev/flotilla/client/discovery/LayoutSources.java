@@ -26,7 +26,7 @@ public final class LayoutSources implements AutoCloseable {
       sources.add(
           address.startsWith("http://") || address.startsWith("https://")
               ? new BalancerSource(URI.create(address), http())
-              : new NodeSource(NodeAddress.parse(address), network));
+              : new NodeSource(NodeAddress.parse(address), network, credentials != null));
     }
   }
 

@@ -1,5 +1,9 @@
 package dev.flotilla.client.discovery;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.grpc.netty.NettyChannelBuilder;
+import dev.flotilla.client.connection.TlsFailures;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClientGrpc;
@@ -16,13 +20,26 @@ import java.util.concurrent.TimeUnit;
  * Reads the layout from a node over gRPC.
  *
  * @param address of its gRPC server
+ * @param tls whether the network has a certificate
  */
-record NodeSource(NodeAddress address, Network network) implements LayoutSource {
+record NodeSource(NodeAddress address, Network network, boolean tls) implements LayoutSource {
 
   @Override
   public CompletableFuture<ClusterLayout> ask(Duration timeout) {
-    // A new channel for each query avoids gRPC's back-off after a failed connection.
-    ManagedChannel channel = network.channelBuilder(address, network.nextLoop()).build();
+    return call(channel(), timeout)
+        .exceptionallyCompose(failure ->
+            reason(Status.fromThrowable(failure), timeout)
+                .thenCompose(text -> CompletableFuture.failedFuture(new DiscoveryException(text))));
+  }
+
+  /** A new channel for each query avoids gRPC's back-off after a failed connection. */
+  private NettyChannelBuilder channel() {
+    return network.channelBuilder(address, network.nextLoop());
+  }
+
+  private static CompletableFuture<ClusterLayout> call(
+      NettyChannelBuilder builder, Duration timeout) {
+    ManagedChannel channel = builder.build();
     CompletableFuture<ClusterLayout> answer = new CompletableFuture<>();
     ClientGrpc.newStub(channel)
         .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -36,30 +53,49 @@ record NodeSource(NodeAddress address, Network network) implements LayoutSource 
 
               @Override
               public void onError(Throwable failure) {
-                answer.completeExceptionally(
-                    new DiscoveryException(reason(Status.fromThrowable(failure))));
+                answer.completeExceptionally(failure);
               }
 
               @Override
               public void onCompleted() {
-                answer.completeExceptionally(new DiscoveryException("an empty answer"));
+                answer.completeExceptionally(
+                    Status.UNKNOWN.withDescription("an empty answer").asException());
               }
             });
-    answer.whenComplete((layout, failure) -> channel.shutdownNow());
+    var _ = answer.whenComplete((layout, failure) -> channel.shutdownNow());
     return answer;
   }
 
-  private static String reason(Status status) {
+  private CompletableFuture<String> reason(Status status, Duration timeout) {
     return switch (status.getCode()) {
-      case DEADLINE_EXCEEDED -> "no answer in time";
+      case DEADLINE_EXCEEDED -> completedFuture(DiscoveryException.NO_ANSWER);
       // INTERNAL: the response was not HTTP/2.
-      case UNAVAILABLE, INTERNAL ->
-          DiscoveryException.isRefusedConnection(status.getCause())
-              ? "nothing listens there"
-              : "this is not a Flotilla node";
-      case UNIMPLEMENTED -> "this is not a Flotilla node of this version";
-      default -> String.valueOf(status.getDescription());
+      case UNAVAILABLE, INTERNAL, UNKNOWN -> whyNotConnected(status, timeout);
+      case UNIMPLEMENTED -> completedFuture("this is not a Flotilla node of this version");
+      default -> completedFuture(String.valueOf(status.getDescription()));
     };
+  }
+
+  private CompletableFuture<String> whyNotConnected(Status status, Duration timeout) {
+    if (DiscoveryException.isRefusedConnection(status.getCause())) {
+      return completedFuture("nothing listens there");
+    }
+    if (tls) {
+      return completedFuture(
+          TlsFailures.describe(status.getCause())
+              .orElse(
+                  "it closed the connection: it refuses this client's certificate, or does not"
+                      + " speak TLS"));
+    }
+    // A port with TLS closes a connection in plain text without a word. A handshake tells it from
+    // a port of another program.
+    return call(channel().useTransportSecurity(), timeout)
+        .handle((_, failure) ->
+            failure == null
+                    || (TlsFailures.describe(failure).isPresent()
+                        && !TlsFailures.isPlainTextPeer(failure))
+                ? "it requires TLS; connect with a client certificate"
+                : "this is not a Flotilla node");
   }
 
   @Override

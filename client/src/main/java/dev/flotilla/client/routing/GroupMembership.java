@@ -57,14 +57,17 @@ final class GroupMembership {
   }
 
   /**
-   * Starts again from a new configuration, unless its members and addresses are all known. Does not
-   * call {@code onChange}.
+   * Adopts a new configuration. The membership stays, because the configuration may be older, and
+   * takes the new addresses. Does not call {@code onChange}.
    */
   synchronized void reconfigure(List<Member> members) {
-    if (!allKnown().containsAll(members)) {
-      configured = List.copyOf(members);
-      state = new State(configured, 0, -1, null);
-    }
+    configured = List.copyOf(members);
+    State now = state;
+    List<Member> moved =
+        now.members.stream()
+            .map(old -> new Member(old.node(), addressOf(old.node(), old.address()), old.voter()))
+            .toList();
+    state = new State(moved, now.term, now.index, now.hintedLeader);
   }
 
   /** The members and the hinted leader, ascending by id. */

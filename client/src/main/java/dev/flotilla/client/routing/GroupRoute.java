@@ -36,7 +36,8 @@ final class GroupRoute {
       LeaderCache leaders,
       NodeConnections nodes,
       RouterEnvironment environment,
-      RouterOptions options) {
+      RouterOptions options,
+      Runnable onUnreachable) {
     id = group.id();
     name = group.name();
     kind = group.kind();
@@ -46,7 +47,7 @@ final class GroupRoute {
     retries = new RetryPolicy(options, environment);
     largeRetries =
         new RetryPolicy(options.withRetries(LARGE_ATTEMPTS, options.retryReserve()), environment);
-    finder = new LeaderFinder(id, members, leaders, nodes, environment);
+    finder = new LeaderFinder(id, members, leaders, nodes, environment, onUnreachable);
     maxInFlight = options.maxInFlightPerGroup();
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing;
 
+import dev.flotilla.proto.client.v1.ErrorCode;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -33,11 +34,18 @@ final class LeaderFinder {
   private static final long ROUND_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int REPLY_TIMEOUT_MILLIS = 1_000;
 
+  /** After this many rounds without a leader, the group counts as unreachable. */
+  private static final int UNREACHABLE_ROUNDS = 4;
+
   private final int group;
   private final GroupMembership members;
   private final LeaderCache leaders;
   private final NodeConnections nodes;
   private final RouterEnvironment environment;
+  private final Runnable onUnreachable;
+
+  /** Why no member could be reached in the last complete round; empty = some member answered. */
+  private volatile String trouble = "";
 
   // Guarded by this.
   private @Nullable Round round;
@@ -49,12 +57,14 @@ final class LeaderFinder {
       GroupMembership members,
       LeaderCache leaders,
       NodeConnections nodes,
-      RouterEnvironment environment) {
+      RouterEnvironment environment,
+      Runnable onUnreachable) {
     this.group = group;
     this.members = members;
     this.leaders = leaders;
     this.nodes = nodes;
     this.environment = environment;
+    this.onUnreachable = onUnreachable;
     this.lastStartNanos = environment.ticker().nanoTime() - MAX_SPACING_NANOS;
   }
 
@@ -83,6 +93,10 @@ final class LeaderFinder {
     }
   }
 
+  String trouble() {
+    return trouble;
+  }
+
   /** With jitter, so that balancers that lost the same leader do not query in step. */
   private long pause() {
     long full = Math.min(MAX_SPACING_NANOS, MIN_SPACING_NANOS << Math.min(failedRounds, 8));
@@ -93,6 +107,7 @@ final class LeaderFinder {
     // Guarded by the finder.
     final List<Runnable> waiting = new ArrayList<>();
     private int unanswered;
+    private boolean anyReached;
 
     void start() {
       List<GroupView.Member> targets;
@@ -119,6 +134,7 @@ final class LeaderFinder {
 
     private void onReply(GroupView.Member member, Reply reply) {
       if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
+        trouble = "";
         Leader leader = new Leader(member.node(), reply.getTerm());
         // The leader may be missing in the known membership.
         members.admit(member.node(), member.address());
@@ -135,6 +151,10 @@ final class LeaderFinder {
       boolean last;
       synchronized (LeaderFinder.this) {
         last = --unanswered == 0;
+        anyReached |= reply.getError() != ErrorCode.ERROR_CODE_UNAVAILABLE;
+        if (last) {
+          trouble = anyReached ? "" : reply.getMessage();
+        }
       }
       if (last) {
         end(false);
@@ -142,12 +162,17 @@ final class LeaderFinder {
     }
 
     private void end(boolean found) {
+      boolean unreachable;
       synchronized (LeaderFinder.this) {
         if (round != this) {
           return;
         }
         round = null;
         failedRounds = found ? 0 : failedRounds + 1;
+        unreachable = failedRounds >= UNREACHABLE_ROUNDS;
+      }
+      if (unreachable) {
+        onUnreachable.run();
       }
       // The list no longer changes: the finder has dropped this round.
       waiting.forEach(Runnable::run);

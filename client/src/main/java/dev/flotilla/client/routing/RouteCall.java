@@ -501,6 +501,9 @@ final class RouteCall<A extends GroupAnswer> {
       last = lastReason == null ? RetryReason.OVERLOADED : lastReason;
       detail = lastDetail;
     }
+    if (last == RetryReason.NODE_LOST) {
+      router.unreachable(); // stale reads, such as those of watches, never ask the finder
+    }
     finish(last.code(), detail.isEmpty() ? last.message() : last.message() + ": " + detail);
   }
 
@@ -556,7 +559,7 @@ final class RouteCall<A extends GroupAnswer> {
                 unknown
                     ? "the command was sent but no answer came in time; it may or may not take"
                         + " effect"
-                    : message)),
+                    : router.withCause(group, code, message))),
         took);
   }
 

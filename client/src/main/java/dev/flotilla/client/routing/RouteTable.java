@@ -123,7 +123,10 @@ final class RouteTable implements LiveLayout {
         route.members.reconfigure(group.members());
       }
     }
-    learn(found);
+    // At the same epoch its groups may be older than those known from meta.
+    if (found.slots().epoch() > state.layout.slots().epoch()) {
+      learn(found);
+    }
     membersChanged();
   }
 

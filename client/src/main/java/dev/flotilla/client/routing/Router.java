@@ -24,6 +24,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   final RouterEvents events;
   private final RouterEnvironment.Ticker ticker;
   private final long defaultTimeoutNanos;
+  private volatile Runnable onUnreachable = () -> {};
+  private volatile String explanation = "";
 
   /**
    * @param first its addresses take precedence over those that the cluster reports later
@@ -46,7 +48,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
             first,
             nodes,
             (group, members) ->
-                new GroupRoute(group, members, leaders, nodes, environment, options));
+                new GroupRoute(
+                    group, members, leaders, nodes, environment, options, this::unreachable));
   }
 
   /** A router whose layout has no cluster id. */
@@ -96,7 +99,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
     }
     GroupRoute.Refusal refusal = route.admit(request.bytes());
     if (refusal != null) {
-      return refused(request, route.id, refusal.code(), refusal.message());
+      return refused(
+          request, route.id, refusal.code(), withCause(route, refusal.code(), refusal.message()));
     }
     CallerIdentity identity = call.identity();
     boolean own = request.command() && identity == null;
@@ -157,9 +161,33 @@ public final class Router implements KvService, MvccService, LiveLayout {
     }
   }
 
-  /** Like {@link #learn(Layout)}, but its members and addresses replace the configured ones. */
+  /**
+   * Replaces the configured addresses by those of a layout, and adopts it if its epoch is newer.
+   */
   public void rediscovered(Layout layout) {
     table.rediscovered(layout);
+  }
+
+  /** Runs the action again and again while requests cannot reach some group. It must not block. */
+  public void whileUnreachable(Runnable action) {
+    onUnreachable = action;
+  }
+
+  void unreachable() {
+    onUnreachable.run();
+  }
+
+  /** Sets the cause that requests name when they find no leader; empty = none is known. */
+  public void explainFailures(String cause) {
+    explanation = cause;
+  }
+
+  /** A group that cannot be reached looks like one without a leader, so the message says why. */
+  String withCause(GroupRoute route, FailureCode code, String message) {
+    String cause = explanation.isEmpty() ? route.finder.trouble() : explanation;
+    return code != FailureCode.NO_LEADER || cause.isEmpty() || message.contains(cause)
+        ? message
+        : message + ": " + cause;
   }
 
   /** Starts leader discovery for all groups, without waiting. */

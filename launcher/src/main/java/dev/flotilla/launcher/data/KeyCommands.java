@@ -143,10 +143,17 @@ public interface KeyCommands {
 
   @Command(
       name = "delete",
-      description = "Deletes a key. Exit code 3 when there is none.",
+      description = {
+        "Deletes a key, or all keys with a prefix. Exit code 3 when the one key is absent.",
+        "",
+        "With --prefix or --all it prints how many keys it deleted, which may be none. That is not",
+        "a transaction: a key that is written meanwhile may stay."
+      },
       footer = {
         "  flotilla delete greeting",
-        "  flotilla delete --if-revision 7 greeting    exit code 4 when it changed"
+        "  flotilla delete --if-revision 7 greeting    exit code 4 when it changed",
+        "  flotilla delete --prefix session/           all keys that begin with session/",
+        "  flotilla delete --all                       every sharded key"
       })
   default int delete(
       @Mixin ClientOptions options,
@@ -155,12 +162,42 @@ public interface KeyCommands {
               paramLabel = "REV",
               description = "Only if the key has this revision. Exit code 4 otherwise.")
           @Nullable String revision,
-      @Parameters(paramLabel = "KEY", description = "The key.") String key) {
+      @Option(names = "--prefix", description = "Deletes all keys that begin with KEY.")
+          boolean prefix,
+      @Option(names = "--all", description = "Deletes every sharded key. Takes no KEY.")
+          boolean all,
+      @Parameters(arity = "0..1", paramLabel = "KEY", description = "The key, or the prefix.")
+          @Nullable String key) {
+    if (prefix || all) {
+      return deleteMany(options, key == null ? "" : key, all, revision);
+    }
+    if (key == null) {
+      throw CommandFailure.usage("Which key? KEY is missing.", "As in: flotilla delete greeting");
+    }
     Map<String, String> condition = condition(false, revision);
     Response answer =
         options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY).orFail(key);
     options.print(
         terminal(), Json.object("key", key, "deleted", true, "group", answer.group()), "deleted");
+    return ExitCode.DONE;
+  }
+
+  private int deleteMany(
+      ClientOptions options, String prefix, boolean all, @Nullable String revision) {
+    if (revision != null) {
+      throw CommandFailure.usage("--if-revision is for one key, not for --prefix or --all.", "");
+    }
+    // An unset shell variable must not empty the database.
+    if (prefix.isEmpty() != all) {
+      throw CommandFailure.usage(
+          all ? "--all takes no KEY." : "The prefix is empty.",
+          "For some keys: flotilla delete --prefix PREFIX. For every key: flotilla delete --all");
+    }
+    long deleted = PrefixDelete.run(options.client(), prefix);
+    options.print(
+        terminal(),
+        Json.object("prefix", prefix, "deleted", deleted),
+        "deleted " + deleted + (deleted == 1 ? " key" : " keys"));
     return ExitCode.DONE;
   }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.client.FlotillaClientBuilder;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.ExitCode;
@@ -563,6 +565,44 @@ class SecureClusterTest {
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  @Test
+  void aJavaClientWithoutTheRightCertificateIsToldTheCause() throws Exception {
+    String node = config.node(1).grpc().advertise().toString();
+    String balancer = config.balancer().advertise().toString();
+    assertThat(refusal(FlotillaClient.builder(node, "http://" + balancer, "https://" + balancer)))
+        .contains(
+            node + ": it requires TLS",
+            "http://" + balancer + ": it requires TLS",
+            "https://" + balancer + ": its certificate is not trusted");
+
+    CertificateFiles expired = issue(Role.CLIENT, "expired", Duration.ofMinutes(-30));
+    assertThat(refusal(withTls(expired, node))).contains("refuses this client's certificate");
+
+    CertificateFiles user = issue(Role.USER, "ann", YEAR);
+    assertThat(refusal(withTls(user, node))).contains("the certificate is of", "user/ann");
+    try (FlotillaClient java = withTls(user, "https://" + balancer).connect()) {
+      assertThat(catchThrowable(() -> java.withTimeout(Duration.ofSeconds(3)).put("java", "x")))
+          .isInstanceOf(NotAppliedException.class)
+          .hasMessageContainingAll("the certificate is of", "user/ann");
+    }
+  }
+
+  private static CertificateFiles issue(Role role, String name, Duration lifetime)
+      throws IOException {
+    holder(new CertificateIdentity(config.clusterId(), role, name), lifetime).close();
+    return files(certificates.path(), role + "-" + name + "-" + config.clusterId());
+  }
+
+  private static FlotillaClientBuilder withTls(CertificateFiles files, String address) {
+    return FlotillaClient.builder(address)
+        .tls(files.authorities(), files.certificate(), files.key());
+  }
+
+  private static String refusal(FlotillaClientBuilder builder) {
+    return catchThrowable(() -> builder.connectTimeout(Duration.ofSeconds(2)).connect())
+        .getMessage();
   }
 
   @Test

@@ -1,9 +1,12 @@
 package dev.flotilla.launcher.client;
 
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.AddResult;
 import dev.flotilla.client.Change;
 import dev.flotilla.client.Counter;
@@ -440,17 +443,49 @@ class FlotillaClientTest {
   }
 
   @Test
-  void aBlockingCallWhereAFutureCompletesIsRefusedInsteadOfWaitingForItself() {
-    CompletableFuture<Throwable> thrown = new CompletableFuture<>();
-    onClientThread(() -> {
-      try {
-        client.put("k", "v");
-        thrown.complete(new AssertionError("not refused"));
-      } catch (IllegalStateException e) {
-        thrown.complete(e);
-      }
-    });
-    assertThat(thrown.join()).isInstanceOf(IllegalStateException.class);
+  void aBlockingCallWhereAFutureCompletesIsRefusedBeforeItHasAnEffect() {
+    Keyspace keyspace = client.keyspace();
+    ShardedWatch watch = client.watch("refused");
+    for (Runnable call :
+        List.<Runnable>of(
+            () -> client.add("refused", 1),
+            () -> client.execute(Request.put("refused", "1").ifAbsent()),
+            () -> client.executeAll(List.of(Request.add("refused", 1))),
+            () -> keyspace.put("refused", "1"),
+            () -> watch.next(Duration.ofSeconds(1)))) {
+      CompletableFuture<Throwable> thrown = new CompletableFuture<>();
+      onClientThread(() -> thrown.complete(catchThrowable(call::run)));
+      assertThat(thrown.join()).isInstanceOf(IllegalStateException.class);
+    }
+    // Writes, because they follow earlier ones through the log.
+    assertThat(client.add("refused", 5)).isEqualTo(5);
+    assertThat(keyspace.delete("refused")).isFalse();
+  }
+
+  @Test
+  void aWatchThatResumesAheadOfTheLogSaysSo() {
+    ShardedWatch watch = client.watch("ahead", "1:5000000,2:5000000");
+    assertThatThrownBy(() -> watch.next(Duration.ofSeconds(30)))
+        .isInstanceOf(NotAppliedException.class)
+        .hasMessageContaining("ahead of the log");
+  }
+
+  @Test
+  void keysAreDeletedByPrefixInJavaAndOnTheCommandLine() {
+    client.executeAll(
+        IntStream.range(0, 2_400).mapToObj(i -> Request.put("gone/" + i % 2 + i, "v")).toList());
+    client.put("gone", "stays");
+    assertThatThrownBy(() -> client.deletePrefix("")).isInstanceOf(IllegalArgumentException.class);
+    for (List<String> unclear : List.of(List.of("--prefix", ""), List.of("--all", "gone/"))) {
+      assertThat(new CommandRun().run("delete", unclear.get(0), unclear.get(1), "-c", balancer()))
+          .isEqualTo(ExitCode.USAGE);
+    }
+
+    assertThat(client.deletePrefix("gone/0")).isEqualTo(1_200);
+    CommandRun run = new CommandRun();
+    assertThat(run.run("delete", "--prefix", "gone/", "-c", balancer())).as(run.err()).isZero();
+    assertThat(run.out()).isEqualTo("deleted 1200 keys\n");
+    assertThat(client.scan("gone").map(StoredKey::text)).containsExactly("gone");
   }
 
   /** Repeats while the answer is there before its stage, which then runs on the caller's thread. */

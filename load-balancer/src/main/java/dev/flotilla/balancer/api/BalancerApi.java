@@ -14,6 +14,7 @@ public final class BalancerApi {
     routes.add(new FormApi(calls).route());
     routes.addAll(new KvApi(calls).routes());
     routes.add(new ListApi(calls).route());
+    routes.add(new PrefixDeleteApi(calls).route());
     routes.add(new BatchApi(calls).route());
     routes.add(new WatchApi(calls, feeds).route());
     routes.add(new LayoutApi(calls.service).route());

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.client.routing.KvService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -34,7 +35,11 @@ final class ListApi {
 
   ListApi(KvCalls calls) {
     this.calls = calls;
-    this.walk = new MergingScan(calls.service, System::nanoTime, ListApi::after);
+    this.walk = lists(calls.service);
+  }
+
+  static MergingScan lists(KvService service) {
+    return new MergingScan(service, System::nanoTime, ListApi::after);
   }
 
   private static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
@@ -69,16 +74,19 @@ final class ListApi {
   private static KeyInterval range(QueryString query) {
     ByteString from = ByteString.copyFrom(query.bytes("start"));
     ByteString to = ByteString.copyFrom(query.bytes("end"));
-    ByteString cursor =
-        query
-            .text("cursor")
-            .map(text ->
-                ScanCursor.decode(text)
-                    .orElseThrow(() -> HttpProblem.badRequest("the cursor is invalid")))
-            .orElse(ByteString.EMPTY);
     return KeyInterval.ofPrefix(ByteString.copyFrom(query.bytes("prefix")))
         .intersect(new KeyInterval(from, to.isEmpty() ? null : to))
-        .intersect(new KeyInterval(cursor, null));
+        .intersect(new KeyInterval(cursor(query), null));
+  }
+
+  /** The key at which a page begins; empty for the first page. */
+  static ByteString cursor(QueryString query) {
+    return query
+        .text("cursor")
+        .map(text ->
+            ScanCursor.decode(text)
+                .orElseThrow(() -> HttpProblem.badRequest("the cursor is invalid")))
+        .orElse(ByteString.EMPTY);
   }
 
   private int keyBytes(int limit) {
@@ -93,7 +101,7 @@ final class ListApi {
     }
   }
 
-  private static int limit(String text) {
+  static int limit(String text) {
     try {
       int limit = Integer.parseInt(text);
       if (limit >= 1 && limit <= MAX_KEYS) {

@@ -192,6 +192,15 @@ public final class Permit implements AutoCloseable {
     return authorise(RequiredAccess.watch(keys), audit().wants(false), false);
   }
 
+  /**
+   * Authorises a delete of all keys in a range. Returns the refusal, or null if allowed.
+   *
+   * @param revealsKeys whether the answer tells something of the keys that remain
+   */
+  public KvAnswer.@Nullable Failed decideDelete(KeyInterval keys, boolean revealsKeys) {
+    return authorise(RequiredAccess.delete(keys, revealsKeys), audit().wants(true), true);
+  }
+
   private boolean needsNoCheck(boolean audited) {
     return !audited && gate.access().rules().isOpen();
   }

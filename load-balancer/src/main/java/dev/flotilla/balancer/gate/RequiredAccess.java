@@ -51,6 +51,10 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
     return new RequiredAccess("watch", Level.USER, read(keys));
   }
 
+  static RequiredAccess delete(KeyInterval keys, boolean reads) {
+    return new RequiredAccess("delete_prefix", Level.USER, List.of(new Use(keys, reads, true)));
+  }
+
   static RequiredAccess of(KvRequest request) {
     List<Use> uses =
         switch (request) {

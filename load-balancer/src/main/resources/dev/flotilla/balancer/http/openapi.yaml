@@ -283,6 +283,38 @@ paths:
         "503": {$ref: "#/components/responses/NoLeader"}
         "504": {$ref: "#/components/responses/Timeout"}
         default: {$ref: "#/components/responses/Internal"}
+    delete:
+      summary: Deletes the keys with a prefix
+      operationId: deleteKeys
+      tags: [Keys]
+      description: |
+        It lists and deletes up to 1,000 keys at a time, until none is left or the caller disconnects. It is not a
+        transaction: a key that is written meanwhile may stay. After an error with the outcome `unknown`, some keys may
+        be gone; repeat the request to delete the rest. The timeout applies to each step.
+      parameters:
+        - {name: prefix, in: query, description: "Not empty. Required unless `all` is true.", schema: {type: string}}
+        - {name: all, in: query, description: "Deletes every key, instead of those with a prefix.", schema: {type: boolean, default: false}}
+        - {name: limit, in: query, description: "Takes one step of at most this many keys, and returns a cursor. Needs the right to read the prefix too.", schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: cursor, in: query, description: From the previous step., schema: {type: string}}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The keys are deleted.
+          content:
+            application/json:
+              schema:
+                title: DeletedKeys
+                type: object
+                required: [deleted, cursor]
+                properties:
+                  deleted: {type: integer, format: int64, description: How many keys this request deleted.}
+                  cursor: {type: string, nullable: true, description: Null when no step is left.}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/NoLeader"}
+        "504": {$ref: "#/components/responses/Timeout"}
+        default: {$ref: "#/components/responses/Internal"}
   /v1/kv:watch:
     get:
       summary: Follows the changes of a key or prefix
@@ -292,8 +324,11 @@ paths:
         `{"changes":[{"type":"put","key":"a","revision":5,"value":"1"},{"type":"delete","key":"b","revision":6}]}`. An
         expired key is deleted too. Keys and values that are not UTF-8 come as `key_base64` and `value_base64`.
 
+        `position` has no changes, `{"changes":[]}`, and only a newer id. The first one says that the watch has begun.
+
         A client that reconnects with `Last-Event-ID`, as browsers do, misses nothing and gets nothing twice, with any
-        balancer. After a long time the changes are no longer known: then `missed` comes first. List the keys again after
+        balancer. After a long time the changes are no longer known: then `missed` comes, as it does for an id that is ahead of
+        the cluster. List the keys again after
         it, and ignore changes whose revision is smaller than the one listed. An expiry carries the revision of the
         value that expired.
       parameters:

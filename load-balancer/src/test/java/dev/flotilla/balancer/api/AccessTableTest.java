@@ -41,6 +41,7 @@ final class AccessTableTest {
       GET /v1/kv/{key}       log-in yes    no     yes    no       no       yes
       HEAD /v1/kv/{key}      log-in yes    no     yes    no       no       yes
       GET /v1/kv             log-in yes    no     yes    no       no       yes
+      DELETE /v1/kv          log-in no     yes    yes    no       no       yes
       GET /v1/kv:watch       log-in yes    no     yes    no       no       yes
       POST /v1/kv:batch      log-in yes    yes    yes    yes      yes      yes
       POST /api/write        log-in no     no     no     no       no       yes
@@ -95,6 +96,15 @@ final class AccessTableTest {
     assertThat(found).containsExactlyInAnyOrderElementsOf(expected.subList(1, expected.size()));
   }
 
+  @Test
+  void aDeleteByPrefixNeedsTheWholePrefixAndItsCursorNeedsAReader() {
+    for (String query : List.of("prefix=app", "all=true", "prefix=app/&limit=1")) {
+      HttpResponse<String> response =
+          API.call("DELETE", "/v1/kv?" + query, "", "Authorization", "Bearer writer");
+      assertThat(response.statusCode()).as(query).isEqualTo(403);
+    }
+  }
+
   private static String answer(String route, String caller) {
     KV.reset();
     String[] words = route.split(" ");
@@ -104,7 +114,7 @@ final class AccessTableTest {
     String path = words[1].replaceAll("\\{.*}", "app%2Fk");
     String query =
         switch (route) {
-          case "GET /v1/kv", "GET /v1/kv:watch" -> "?prefix=app/";
+          case "GET /v1/kv", "DELETE /v1/kv", "GET /v1/kv:watch" -> "?prefix=app/";
           case "POST /v1/kv/{key}" -> "?add=1";
           case "GET /api/locate" -> "?key=app/k";
           default -> "";

@@ -125,6 +125,10 @@ final class OpenApiTest {
     list("?limit=0");
     list("?prefix=" + "k".repeat(5_000));
     failing(() -> list(""));
+    deleteMany("?prefix=k");
+    deleteMany("");
+    deleteMany("?prefix=" + "k".repeat(5_000));
+    failing(() -> deleteMany("?prefix=k"));
     // Its stream has no end of its own; FlotillaClientTest reads one.
     happened.add("get /v1/kv:watch 200");
     note("get /v1/kv:watch", API.call("GET", "/v1/kv:watch?key=a&prefix=b", ""));
@@ -312,6 +316,10 @@ final class OpenApiTest {
     note(
         method.toLowerCase(java.util.Locale.ROOT) + " /v1/kv/{key}",
         API.call(method, path, "", headers));
+  }
+
+  private void deleteMany(String query) {
+    note("delete /v1/kv", API.call("DELETE", "/v1/kv" + query, ""));
   }
 
   private void list(String query) {

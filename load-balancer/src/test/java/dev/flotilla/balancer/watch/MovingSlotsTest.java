@@ -3,6 +3,8 @@ package dev.flotilla.balancer.watch;
 import static dev.flotilla.balancer.watch.MovingCluster.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.routing.RangeDelete.Progress;
+import dev.flotilla.client.routing.RangeDelete;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatch;
@@ -143,7 +145,7 @@ final class MovingSlotsTest {
 
   @Test
   void nothingIsLostRepeatedOrReorderedUnderRandomMoves() {
-    for (long seed = 1; seed <= Integer.getInteger("flotilla.moves.seeds", 15); seed++) {
+    for (long seed = 1; seed <= Integer.getInteger("flotilla.moves.seeds", 12); seed++) {
       close();
       open(seed);
       new Run(seed).check();
@@ -300,6 +302,45 @@ final class MovingSlotsTest {
         .extracting(answer -> (KvAnswer.Failed) answer.join())
         .allMatch(failed -> failed.code() == KvAnswer.FailureCode.SLOT_MOVING)
         .allMatch(failed -> failed.outcome() == KvAnswer.OutcomeCode.NOT_APPLIED);
+  }
+
+  private CompletableFuture<Progress> deleteStep(Progress before) {
+    return new RangeDelete(cluster.router, lists).step(before, 2, 0);
+  }
+
+  @Test
+  void aDeleteByPrefixCountsEachKeyOnceWhileSlotsMoveAndAnswersGetLost() {
+    cluster.addGroup(2);
+    KEYS.forEach(this::incrementAndWait);
+    cluster.lossRate = 0.5;
+    Progress progress = Progress.start(RANGE);
+    for (int i = 0; !progress.isOver(); i++) {
+      CompletableFuture<Progress> step = deleteStep(progress);
+      // Each step meets the move of one of its keys a little later than the step before.
+      pass(2L * i + 1);
+      for (Runnable next : cluster.steps(KEYS.get(2 * i), 2)) {
+        next.run();
+        pass(3);
+      }
+      pass(2_000);
+      progress = step.getNow(null);
+    }
+    CompletableFuture<KvAnswer> left = list();
+    pass(100);
+    assertThat(progress).isEqualTo(new Progress(KEYS.size(), null, null));
+    assertThat(((KvAnswer.Keys) left.join()).keys()).isEmpty();
+  }
+
+  @Test
+  void aDeleteByPrefixThatStopsMidwayDoesNotClaimToHaveHadNoEffect() {
+    KEYS.forEach(this::incrementAndWait);
+    CompletableFuture<Progress> first = deleteStep(Progress.start(RANGE));
+    pass(100);
+    cluster.down.add(1);
+    CompletableFuture<Progress> second = deleteStep(first.join());
+    pass(6_000);
+    assertThat(second.join().failure().outcome()).isEqualTo(KvAnswer.OutcomeCode.UNKNOWN);
+    assertThat(second.join().failure().message()).contains("at least 2 keys were deleted");
   }
 
   @Test

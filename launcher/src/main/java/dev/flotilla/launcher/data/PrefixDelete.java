@@ -1,0 +1,55 @@
+package dev.flotilla.launcher.data;
+
+import dev.flotilla.client.routing.RangeDelete;
+import dev.flotilla.launcher.CommandFailure;
+import tools.jackson.databind.JsonNode;
+
+/** Deletes the keys with a prefix, one request per step, so that no request meets the timeout. */
+final class PrefixDelete {
+  private PrefixDelete() {}
+
+  /**
+   * @param prefix empty = all keys
+   * @return how many were deleted
+   */
+  static long run(HttpApi api, String prefix) {
+    long deleted = 0;
+    String cursor = "";
+    do {
+      JsonNode step = step(api, prefix, cursor, deleted);
+      deleted += step.path("deleted").asLong();
+      cursor = step.path("cursor").isString() ? step.path("cursor").asString() : "";
+    } while (!cursor.isEmpty());
+    return deleted;
+  }
+
+  private static JsonNode step(HttpApi api, String prefix, String cursor, long deleted) {
+    String query =
+        HttpApi.query(
+            "prefix",
+            prefix,
+            "all",
+            prefix.isEmpty() ? "true" : null,
+            "limit",
+            RangeDelete.MAX_STEP_KEYS,
+            "cursor",
+            cursor);
+    try {
+      JsonNode step = api.send("DELETE", "/v1/kv" + query).orFail("").document();
+      if (!step.path("deleted").isIntegralNumber()) {
+        throw CommandFailure.failed(
+            "The answer is not a count of keys.", "Check the URL of the balancer.");
+      }
+      return step;
+    } catch (CommandFailure e) {
+      if (deleted == 0) {
+        throw e;
+      }
+      throw new CommandFailure(
+          e.exitCode(),
+          "Stopped after " + deleted + " deleted keys. " + e.getMessage(),
+          "Run the command again to delete the rest.",
+          e);
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package dev.flotilla.balancer.api;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.JsonBytes;
+import dev.flotilla.balancer.http.QueryString;
+import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.RangeDelete;
+import dev.flotilla.client.routing.RangeDelete.Progress;
+import dev.flotilla.client.routing.ScanCursor;
+import dev.flotilla.range.KeyInterval;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes the keys with a prefix, and answers with their count. It goes on step by step until none
+ * is left or the caller disconnects. With {@code limit} it takes one step and returns a cursor.
+ */
+final class PrefixDeleteApi {
+  private final KvCalls calls;
+  private final RangeDelete deletes;
+
+  PrefixDeleteApi(KvCalls calls) {
+    this.calls = calls;
+    this.deletes = new RangeDelete(calls.service, ListApi.lists(calls.service));
+  }
+
+  Route route() {
+    return Route.data("DELETE", "/v1/kv", 0, this::delete);
+  }
+
+  private CompletableFuture<WebResponse> delete(WebRequest request) {
+    QueryString query =
+        QueryString.parse(request.query(), Set.of("prefix", "all", "limit", "cursor"));
+    KeyInterval prefix = prefix(query);
+    KeyInterval range = prefix.intersect(new KeyInterval(ListApi.cursor(query), null));
+    Optional<Integer> limit = query.text("limit").map(ListApi::limit);
+    CallOptions options = CallHeaders.parse(request);
+    if (options.identity() != null
+        || request.header("If-Match") != null
+        || request.header("If-None-Match") != null) {
+      throw HttpProblem.badRequest(
+          "a delete by prefix is many writes, so it takes neither a condition nor "
+              + CallHeaders.CLIENT_ID);
+    }
+    calls.check(new KvRequest.Scan(range, 1, false));
+    // A cursor is the beginning of a key, which only a reader may learn.
+    KvAnswer.Failed refused = request.permit().decideDelete(prefix, limit.isPresent());
+    if (refused != null) {
+      throw calls.problem(refused);
+    }
+    Run run = new Run(request.permit(), prefix, limit, options.timeoutNanos());
+    request.onHangUp(() -> run.abandoned = true);
+    return request
+        .permit()
+        .reserve(MergingScan.MAX_PAGE_BYTES, calls.gate.limits().maxTimeout().toNanos())
+        .thenCompose(reserved -> {
+          if (!reserved) {
+            throw HttpProblem.overloaded(429, "there is no memory for a page of keys");
+          }
+          run.continueAfter(Progress.start(range));
+          return run.end;
+        })
+        .thenApply(this::response);
+  }
+
+  /** An unset shell variable must not empty the database. */
+  private static KeyInterval prefix(QueryString query) {
+    ByteString prefix = ByteString.copyFrom(query.bytes("prefix"));
+    if (prefix.isEmpty() != query.flag("all")) {
+      throw HttpProblem.badRequest(
+          prefix.isEmpty()
+              ? "the prefix is empty; to delete every key, say all=true"
+              : "specify either prefix or all, not both");
+    }
+    return KeyInterval.ofPrefix(prefix);
+  }
+
+  private final class Run {
+    final CompletableFuture<Progress> end = new CompletableFuture<>();
+    volatile boolean abandoned;
+    private final Permit permit;
+    private final KeyInterval prefix;
+    private final Optional<Integer> limit;
+    private final long timeoutNanos;
+
+    Run(Permit permit, KeyInterval prefix, Optional<Integer> limit, long timeoutNanos) {
+      this.permit = permit;
+      this.prefix = prefix;
+      this.limit = limit;
+      this.timeoutNanos = timeoutNanos;
+    }
+
+    /** Not a chain of futures, which would grow with the number of steps. */
+    void continueAfter(Progress before) {
+      var _ =
+          deletes
+              .step(before, limit.orElse(RangeDelete.MAX_STEP_KEYS), timeoutNanos)
+              .thenAccept(this::onStep)
+              .exceptionally(bug -> {
+                end.completeExceptionally(bug);
+                return null;
+              });
+    }
+
+    private void onStep(Progress now) {
+      if (now.isOver() || limit.isPresent()) {
+        end.complete(now);
+      } else if (abandoned || !permit.permissions().mayWrite(prefix)) {
+        String reason = abandoned ? "the connection was closed" : "the permission was revoked";
+        end.complete(
+            now.failed(KvAnswer.Failed.unanswered(0, 0, FailureCode.FORBIDDEN, false, reason)));
+      } else {
+        continueAfter(now);
+      }
+    }
+  }
+
+  private WebResponse response(Progress progress) {
+    if (progress.failure() != null) {
+      throw calls.problem(progress.failure());
+    }
+    JsonBytes json = new JsonBytes(64).raw("{\"deleted\":").number(progress.deleted());
+    @Nullable KeyInterval rest = progress.rest();
+    json.raw(",\"cursor\":");
+    if (rest == null) {
+      json.raw("null");
+    } else {
+      json.string(ScanCursor.encode(rest.start()));
+    }
+    return WebResponse.json(200, json.raw("}").toBuffer());
+  }
+}

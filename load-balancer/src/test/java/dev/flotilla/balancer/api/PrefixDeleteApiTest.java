@@ -1,0 +1,84 @@
+package dev.flotilla.balancer.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Precondition;
+import java.net.http.HttpResponse;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+final class PrefixDeleteApiTest {
+  private static final FakeKv KV = new FakeKv(3);
+  private static final TestApi API = new TestApi(KV, TestApi.LIMITS).started();
+
+  @BeforeEach
+  void fill() {
+    KV.reset();
+    List.of("a", "a0", "b").forEach(PrefixDeleteApiTest::put);
+    for (int i = 0; i < 2_500; i++) {
+      put("a/" + i);
+    }
+  }
+
+  private static void put(String key) {
+    KvRequest put = new KvRequest.Put(key.getBytes(UTF_8), new byte[1], Precondition.NONE, 0);
+    KV.execute(put, CallOptions.DEFAULT).join();
+  }
+
+  @AfterAll
+  static void close() {
+    API.close();
+  }
+
+  private static HttpResponse<String> delete(String query, String... headers) {
+    return API.call("DELETE", "/v1/kv" + query, "", headers);
+  }
+
+  @Test
+  void oneRequestDeletesAllKeysOfThePrefixAndNoOthers() {
+    assertThat(delete("?prefix=a/").body()).isEqualTo("{\"deleted\":2500,\"cursor\":null}");
+    assertThat(delete("?prefix=a/").body()).isEqualTo("{\"deleted\":0,\"cursor\":null}");
+    assertThat(delete("?all=true").body()).isEqualTo("{\"deleted\":3,\"cursor\":null}");
+  }
+
+  @Test
+  void withALimitTheCallerTakesTheSteps() {
+    long deleted = 0;
+    for (String cursor = ""; cursor != null; ) {
+      JsonNode step = JsonMapper.shared().readTree(delete("?prefix=a/&limit=700" + cursor).body());
+      assertThat(step.path("deleted").asLong()).isLessThanOrEqualTo(700);
+      deleted += step.path("deleted").asLong();
+      cursor = step.path("cursor").isNull() ? null : "&cursor=" + step.path("cursor").asString();
+    }
+    assertThat(deleted).isEqualTo(2_500);
+  }
+
+  @Test
+  void anUnclearRequestDeletesNothing() {
+    for (String query :
+        List.of("", "?prefix=", "?all=false", "?all=yes", "?prefix=a&all=true", "?prefx=a")) {
+      assertThat(delete(query).statusCode()).as(query).isEqualTo(400);
+    }
+    assertThat(delete("?prefix=a", "If-Match", "\"1\"").statusCode()).isEqualTo(400);
+    assertThat(delete("?prefix=a", "X-Client-Id", "c", "X-Request-Seq", "1").statusCode())
+        .isEqualTo(400);
+    assertThat(KV.seen).noneMatch(KvRequest.Delete.class::isInstance);
+  }
+
+  @Test
+  void aFailureBeforeTheFirstDeleteHasNoEffect() {
+    KV.failWith(KvRequest.Delete.class, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
+    HttpResponse<String> failed = delete("?prefix=a/");
+    assertThat(failed.statusCode()).isEqualTo(503);
+    assertThat(failed.body()).contains("not_applied");
+  }
+}
