@@ -92,6 +92,13 @@ services:
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n9]
     volumes: ["n9:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
 
+  # A node that the cluster file does not name. It registers itself; copy this service for more.
+  n10:
+    <<: *node
+    profiles: [grow]
+    command: [node, --cluster, /etc/flotilla/cluster.yaml, --grpc, "n10:7001", --listen, 0.0.0.0, --name, n10]
+    volumes: ["n10:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+
   balancer:
     <<: *service
     command: [balancer, --cluster, /etc/flotilla/cluster.yaml]
@@ -175,6 +182,7 @@ volumes:
   n7:
   n8:
   n9:
+  n10:
   balancer:
   prometheus:
   grafana:

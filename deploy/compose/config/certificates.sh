@@ -3,6 +3,7 @@
 set -euo pipefail
 
 flotilla cert create
+flotilla cert create n10 --address n10 # the node of the profile grow
 flotilla cert create monitor/prometheus
 cd "$FLOTILLA_TLS_DIRECTORY"
 cp -p ca.cr? n[0-9]* balancer.* /etc/flotilla-tls

@@ -1,6 +1,6 @@
 # The cluster of compose.yaml; all containers read this file. docs/configuration.md describes every key.
 #
-# Never change these once the cluster has data: cluster, ids (the numbers at the end of names), groups and their nodes.
+# It founds the cluster. Afterwards change groups and nodes with flotilla groups and flotilla nodes, not here.
 
 cluster: compose
 data-dir: /var/lib/flotilla

@@ -16,8 +16,8 @@ image:
 # Nodes, balancers and disks with different ids refuse each other. Default: release and namespace. Never change it.
 clusterId: ""
 
-# The Raft groups. Once the cluster has data, never change names, ids, kinds, weights or founders, and do not add or
-# remove groups. For more members raise joiners, then run `flotilla members add`.
+# The Raft groups that found the cluster, each with a StatefulSet of its own. Afterwards add nodes under pools, and change
+# groups with `flotilla groups`. For more members of one of these groups raise joiners, then run `flotilla members add`.
 groups:
   - {name: g1, id: 1, founders: 3}
   - {name: g2, id: 2, founders: 3}
@@ -28,6 +28,16 @@ groups:
 # weight    share of the keys relative to other groups. Default: 1
 # kind      mvcc: one ordered keyspace for etcd's clients, without a weight. The balancers serve the first such group at
 #           port 2379. Default: kv
+
+# More nodes, in one StatefulSet for each zone. They register themselves, and take part in groups that are added later.
+# Before you lower nodes, run `flotilla nodes remove` for the pods with the highest ordinals.
+pools: []
+#  - {name: a, id: 11, zone: eu-west-1a, nodes: 2}
+# id        1 to 654, and not that of a group. Nodes are numbered as in a group: n1101, n1102
+# zone      the value of node.topologyKey on the machines of this pool
+
+# Names that were taken out of groups, after `flotilla nodes remove` for each of their pods.
+retiredGroups: []
 
 # Sections of the cluster file, see docs/configuration.md. Write sizes and durations as text: "16MiB", "50ms".
 timings: {}
@@ -61,8 +71,9 @@ node:
   terminationGracePeriodSeconds: 60
   # Time limit for log recovery before the pod is restarted.
   startupSeconds: 600
-  # RollingUpdate: one pod of each group at a time, when the previous one is ready. OnDelete: when you delete pods.
-  updateStrategy: RollingUpdate
+  # OnDelete: deploy/helm/rollout.sh replaces the pods, one at a time and only while all others are ready. RollingUpdate:
+  # Kubernetes replaces a pod of every StatefulSet at once, even while another is down, which can cost a quorum.
+  updateStrategy: OnDelete
   # Members of a group on one machine: required = never, preferred = avoid.
   antiAffinity: required
   # Spreads the members of a group over these topology keys. Empty: no spreading.
@@ -90,6 +101,15 @@ balancer:
     limits: {memory: 1Gi}
   # How long a terminating pod keeps serving, until Kubernetes stops routing to it.
   drainSeconds: 5
+  # Public names under which callers reach the balancers, such as that of an Ingress. The service's own names always work.
+  hostNames: []
+  # IP addresses of reverse proxies that are trusted to report the client's address.
+  proxies: []
+  # The trusted issuer of JSON Web Tokens, as balancer.jwt in docs/configuration.md: issuer, audience, keys and others.
+  jwt: {}
+  # What the audit log records besides denials and administration, as balancer.audit and balancer.audit-required.
+  audit: ""
+  auditRequired: false
   service:
     type: ClusterIP
     port: 8080

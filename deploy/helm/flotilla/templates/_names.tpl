@@ -89,7 +89,7 @@ secret
 {{- range .Values.groups }}{{ if eq (default "kv" .kind) "mvcc" }}{{ .name }}{{ end }}{{ end -}}
 {{- end -}}
 
-{{/* Settings that must not change once the cluster has data. */}}
+{{/* What has founded the cluster. */}}
 {{- define "flotilla.shape" -}}
 {{- $shapes := list -}}
 {{- range .Values.groups -}}
@@ -99,16 +99,58 @@ secret
 {{- printf "%s %s" (include "flotilla.clusterId" .) (sortAlpha $shapes | join ",") -}}
 {{- end -}}
 
+{{/* The StatefulSets of nodes, as a JSON list: one for each founding group and one for each pool. */}}
+{{- define "flotilla.sets" -}}
+{{- $fullname := include "flotilla.fullname" . -}}
+{{- $sets := list -}}
+{{- range .Values.groups -}}
+{{- $sets = append $sets (dict "name" (printf "%s-%s" $fullname .name) "label" (printf "flotilla.dev/group: %s" .name) "id" .id "pods" (add .founders (default 0 .joiners))) -}}
+{{- end -}}
+{{- range .Values.pools -}}
+{{- $sets = append $sets (dict "name" (printf "%s-%s" $fullname .name) "label" (printf "flotilla.dev/pool: %s" .name) "id" .id "pods" .nodes "pool" .) -}}
+{{- end -}}
+{{- toJson $sets -}}
+{{- end -}}
+
+{{/* The names under which callers reach the balancers, as a JSON list. */}}
+{{- define "flotilla.hostNames" -}}
+{{- $service := printf "%s-balancer" (include "flotilla.fullname" .) -}}
+{{- $short := printf "%s.%s" $service .Release.Namespace -}}
+{{- concat (list $service $short (printf "%s.svc" $short)) .Values.balancer.hostNames | toJson -}}
+{{- end -}}
+
+{{/* Compares the shape of the installed release with the values. Takes root and installed. */}}
+{{- define "flotilla.checkShape" -}}
+{{- $installed := splitList " " .installed -}}
+{{- $wanted := splitList " " (include "flotilla.shape" .root) -}}
+{{- if ne (first $installed) (first $wanted) -}}
+{{- fail (printf "clusterId cannot change from %s to %s once the cluster has started." (first $installed) (first $wanted)) -}}
+{{- end -}}
+{{- $before := splitList "," (last $installed) -}}
+{{- $after := splitList "," (last $wanted) -}}
+{{- range $group := $after -}}
+{{- if not (has $group $before) -}}
+{{- fail (printf "groups: the cluster was founded with %s (name:id:founders:weight), which does not include %s. Add nodes under pools, and then use flotilla groups add or flotilla groups weight." (last $installed) $group) -}}
+{{- end -}}
+{{- end -}}
+{{- range $group := $before -}}
+{{- $name := first (splitList ":" $group) -}}
+{{- if not (or (has $group $after) (has $name $.root.Values.retiredGroups)) -}}
+{{- fail (printf "groups: without %s its pods would stop. Run flotilla nodes remove for each of them first, and then name it under retiredGroups." $name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Checks that the schema cannot express. */}}
 {{- define "flotilla.check" -}}
 {{- $names := list -}}
 {{- $ids := list -}}
-{{- range .Values.groups -}}
+{{- range concat .Values.groups .Values.pools -}}
 {{- if has .name $names -}}
-{{- fail (printf "groups: two groups are called %s" .name) -}}
+{{- fail (printf "two groups or pools are called %s" .name) -}}
 {{- end -}}
 {{- if has (int .id) $ids -}}
-{{- fail (printf "groups: two groups have the id %d" (int .id)) -}}
+{{- fail (printf "two groups or pools have the id %d" (int .id)) -}}
 {{- end -}}
 {{- $names = append $names .name -}}
 {{- $ids = append $ids (int .id) -}}
@@ -118,10 +160,8 @@ secret
 {{- $stored = lookup "v1" "ConfigMap" .Release.Namespace (include "flotilla.fullname" .) | default (dict) -}}
 {{- end }}
 {{- $annotations := dig "metadata" "annotations" (dict) $stored | default (dict) -}}
-{{- $installed := get $annotations "flotilla.dev/shape" -}}
-{{- $wanted := include "flotilla.shape" . -}}
-{{- if and $installed (ne $installed $wanted) -}}
-{{- fail (printf "clusterId and the groups' names, ids, kinds, founders and weights cannot change once the cluster has started. They are «%s», and would become «%s»." $installed $wanted) -}}
+{{- with get $annotations "flotilla.dev/shape" -}}
+{{- include "flotilla.checkShape" (dict "root" $ "installed" .) -}}
 {{- end -}}
 {{- end -}}
 

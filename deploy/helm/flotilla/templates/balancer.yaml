@@ -23,6 +23,7 @@ spec:
         app.kubernetes.io/component: balancer
       annotations:
         flotilla.dev/settings: {{ include "flotilla.settingsChecksum" . }}
+        flotilla.dev/balancer-settings: {{ pick .Values.balancer "hostNames" "proxies" "jwt" "audit" "auditRequired" | toYaml | sha256sum }}
         {{- with .Values.balancer.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

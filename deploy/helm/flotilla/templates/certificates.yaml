@@ -5,11 +5,10 @@
 {{- $domain := printf "%s.svc.%s" .Release.Namespace .Values.clusterDomain }}
 {{- $uris := list }}
 {{- $hosts := list "localhost" }}
-{{- range $group := .Values.groups }}
-{{- $set := printf "%s-%s" $fullname $group.name }}
-{{- range $ordinal := until (int (add $group.founders (default 0 $group.joiners))) }}
-{{- $uris = append $uris (printf "flotilla://%s/node/%d" $cluster (add (mul (int $group.id) 100) 1 $ordinal)) }}
-{{- $hosts = append $hosts (printf "%s-%d.%s.%s" $set $ordinal $set $domain) }}
+{{- range $set := include "flotilla.sets" . | fromJsonArray }}
+{{- range $ordinal := until (int $set.pods) }}
+{{- $uris = append $uris (printf "flotilla://%s/node/%d" $cluster (add (mul (int $set.id) 100) 1 $ordinal)) }}
+{{- $hosts = append $hosts (printf "%s-%d.%s.%s" $set.name $ordinal $set.name $domain) }}
 {{- end }}
 {{- end }}
 {{- $service := printf "%s-balancer" $fullname }}
@@ -17,7 +16,7 @@
   "node" (dict "uris" $uris "hosts" $hosts)
   "balancer" (dict
     "uris" (list (printf "flotilla://%s/balancer/balancer" $cluster))
-    "hosts" (list "localhost" $service (printf "%s.%s" $service .Release.Namespace) (printf "%s.%s" $service $domain)))
+    "hosts" (concat (list "localhost" (printf "%s.%s" $service $domain)) (include "flotilla.hostNames" . | fromJsonArray)))
   "monitor" (dict "uris" (list (printf "flotilla://%s/monitor/prometheus" $cluster)) "hosts" (list))
 }}
 # The cluster's CA, and a certificate for each kind of process.

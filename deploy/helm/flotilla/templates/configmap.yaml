@@ -65,6 +65,19 @@ data:
       http:
         listen: {{ include "flotilla.listen" (dict "root" $root "port" 8080) | quote }}
         advertise: "{{ $fullname }}-balancer.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ int .Values.balancer.service.port }}"
+      host-names: {{ include "flotilla.hostNames" . }}
+      {{- with .Values.balancer.proxies }}
+      proxies: {{ toJson . }}
+      {{- end }}
+      {{- with .Values.balancer.jwt }}
+      jwt: {{ toJson . }}
+      {{- end }}
+      {{- with .Values.balancer.audit }}
+      audit: {{ . | quote }}
+      {{- end }}
+      {{- if .Values.balancer.auditRequired }}
+      audit-required: true
+      {{- end }}
       {{- if include "flotilla.etcd" . }}
       etcd:
         listen: {{ include "flotilla.listen" (dict "root" $root "port" 2379) | quote }}

@@ -89,4 +89,10 @@ spec:
     - ports:
         - {protocol: UDP, port: 53}
         - {protocol: TCP, port: 53}
+    {{- $keys := urlParse (default "" .Values.balancer.jwt.keys) }}
+    {{- if eq $keys.scheme "https" }}
+    # The keys of the issuer of JSON Web Tokens. A policy cannot name a host.
+    - ports:
+        - {protocol: TCP, port: {{ regexFind ":[0-9]+$" $keys.host | trimPrefix ":" | default 443 }}}
+    {{- end }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}
-{{- range $group := .Values.groups }}
-{{- $set := printf "%s-%s" $fullname $group.name }}
+{{- range $nodes := include "flotilla.sets" . | fromJsonArray }}
+{{- $set := $nodes.name }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -10,12 +10,13 @@ metadata:
   labels:
     {{- include "flotilla.labels" $root | nindent 4 }}
     app.kubernetes.io/component: node
-    flotilla.dev/group: {{ $group.name }}
+    {{ $nodes.label }}
 spec:
   serviceName: {{ $set }}
-  replicas: {{ add $group.founders (default 0 $group.joiners) }}
+  replicas: {{ int $nodes.pods }}
   # Start pods in parallel: a new group needs all its initial members to become ready.
   podManagementPolicy: Parallel
+  # The controller's own rollout ignores the budget, other StatefulSets and pods that are down; see rollout.sh.
   updateStrategy:
     type: {{ $root.Values.node.updateStrategy }}
   # How long a pod must be ready before the next one stops.
@@ -29,14 +30,14 @@ spec:
     matchLabels:
       {{- include "flotilla.selector" $root | nindent 6 }}
       app.kubernetes.io/component: node
-      flotilla.dev/group: {{ $group.name }}
+      {{ $nodes.label }}
   template:
     metadata:
       # Selector labels only, so a new chart version alone restarts nothing.
       labels:
         {{- include "flotilla.selector" $root | nindent 8 }}
         app.kubernetes.io/component: node
-        flotilla.dev/group: {{ $group.name }}
+        {{ $nodes.label }}
       annotations:
         flotilla.dev/settings: {{ include "flotilla.settingsChecksum" $root }}
         {{- with $root.Values.node.podAnnotations }}
@@ -60,14 +61,15 @@ spec:
         {{- include "flotilla.podSecurity" $root | nindent 8 }}
       affinity:
         podAntiAffinity:
-          {{- if eq $root.Values.node.antiAffinity "required" }}
+          {{- /* A group has one member in a zone, so the pods of a pool may share a machine. */}}
+          {{- if and (eq $root.Values.node.antiAffinity "required") (not $nodes.pool) }}
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
                   {{- include "flotilla.selector" $root | nindent 18 }}
                   app.kubernetes.io/component: node
-                  flotilla.dev/group: {{ $group.name }}
+                  {{ $nodes.label }}
           {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
@@ -77,7 +79,7 @@ spec:
                   matchLabels:
                     {{- include "flotilla.selector" $root | nindent 20 }}
                     app.kubernetes.io/component: node
-                    flotilla.dev/group: {{ $group.name }}
+                    {{ $nodes.label }}
           {{- end }}
       {{- with $root.Values.node.topologyKey }}
       topologySpreadConstraints:
@@ -88,9 +90,13 @@ spec:
             matchLabels:
               {{- include "flotilla.selector" $root | nindent 14 }}
               app.kubernetes.io/component: node
-              flotilla.dev/group: {{ $group.name }}
+              {{ $nodes.label }}
       {{- end }}
-      {{- with $root.Values.node.nodeSelector }}
+      {{- $selector := deepCopy $root.Values.node.nodeSelector }}
+      {{- if and $nodes.pool $root.Values.node.topologyKey }}
+      {{- $_ := set $selector $root.Values.node.topologyKey $nodes.pool.zone }}
+      {{- end }}
+      {{- with $selector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -110,7 +116,16 @@ spec:
                 fieldRef:
                   fieldPath: metadata.name
             - name: NODE_NUMBER_BASE
-              value: {{ mul (int $group.id) 100 | quote }}
+              value: {{ mul (int $nodes.id) 100 | quote }}
+            {{- with $nodes.pool }}
+            # The cluster file does not name these nodes. They register themselves.
+            - name: FLOTILLA_NODE_GRPC
+              value: "$(POD_NAME).{{ $set }}.{{ $root.Release.Namespace }}.svc.{{ $root.Values.clusterDomain }}:7001"
+            - name: FLOTILLA_NODE_LISTEN
+              value: {{ $root.Values.listen | quote }}
+            - name: FLOTILLA_NODE_ZONE
+              value: {{ .zone | quote }}
+            {{- end }}
             - name: FLOTILLA_LOG_LEVEL
               value: {{ $root.Values.node.logLevel }}
             # A restarted pod has another address. Java caches addresses for 30 s by default.
@@ -170,7 +185,7 @@ spec:
         labels:
           {{- include "flotilla.selector" $root | nindent 10 }}
           app.kubernetes.io/component: node
-          flotilla.dev/group: {{ $group.name }}
+          {{ $nodes.label }}
         {{- with $root.Values.persistence.annotations }}
         annotations:
           {{- toYaml . | nindent 10 }}
@@ -192,7 +207,7 @@ metadata:
   labels:
     {{- include "flotilla.labels" $root | nindent 4 }}
     app.kubernetes.io/component: node
-    flotilla.dev/group: {{ $group.name }}
+    {{ $nodes.label }}
 spec:
   clusterIP: None
   # Pods of a group without a leader are not ready, but must find each other to elect one.
@@ -200,25 +215,23 @@ spec:
   selector:
     {{- include "flotilla.selector" $root | nindent 4 }}
     app.kubernetes.io/component: node
-    flotilla.dev/group: {{ $group.name }}
+    {{ $nodes.label }}
   ports:
     - {name: grpc, port: 7001, targetPort: grpc}
     - {name: http, port: 8081, targetPort: http}
+{{- end }}
 ---
-# Evict one pod per group at a time: losing two of three members loses the quorum.
+# One budget for all nodes: a group may have its members in any of the StatefulSets, and two of three are its quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $set }}
+  name: {{ $fullname }}-nodes
   labels:
-    {{- include "flotilla.labels" $root | nindent 4 }}
+    {{- include "flotilla.labels" . | nindent 4 }}
     app.kubernetes.io/component: node
-    flotilla.dev/group: {{ $group.name }}
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      {{- include "flotilla.selector" $root | nindent 6 }}
+      {{- include "flotilla.selector" . | nindent 6 }}
       app.kubernetes.io/component: node
-      flotilla.dev/group: {{ $group.name }}
-{{- end }}

@@ -1,22 +1,23 @@
 package dev.flotilla.kv.engine;
 
-import org.rocksdb.ReadOptions;
-import java.util.Arrays;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.raft.env.SystemError;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.PerfContext;
 import org.rocksdb.PerfLevel;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -300,8 +301,7 @@ public final class RocksDbEngine implements KvEngine {
     return code == Status.Code.Corruption
         || code == Status.Code.NotFound
         || (message != null
-            && (message.contains("No such file or directory")
-                || message.contains("does not exist")));
+            && (SystemError.NO_SUCH_FILE.isIn(message) || message.contains("does not exist")));
   }
 
   private void checkOpen() {

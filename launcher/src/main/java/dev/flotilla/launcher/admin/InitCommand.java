@@ -83,7 +83,7 @@ public final class InitCommand implements Callable<Integer> {
       }
       // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,
       // and then the empty nodes never elect a leader.
-      awaitLeaders(config, cluster, isNew);
+      awaitLeaders(cluster, isNew);
       String message =
           isNew
               ? "Cluster %s is initialised: %d nodes, groups %s."
@@ -145,11 +145,7 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   private static boolean isInitialised(ClusterConfig config, ClusterView view) {
-    return view.group(meta(config).id()).filter(group -> group.commitIndex() > 0).isPresent();
-  }
-
-  private static Group meta(ClusterConfig config) {
-    return config.groups().stream().filter(Group::isMeta).findFirst().orElseThrow();
+    return view.group(config.meta().id()).filter(group -> group.commitIndex() > 0).isPresent();
   }
 
   /** With different cluster files, two nodes could bootstrap the same group independently. */
@@ -224,7 +220,7 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   private void bootstrap(ClusterConfig config, ClusterConnection cluster) {
-    List<Integer> last = meta(config).nodes();
+    List<Integer> last = config.meta().nodes();
     List<ClusterConfig.Node> order =
         config.nodes().stream()
             .sorted(Comparator.comparing(node -> last.contains(node.id())))
@@ -240,11 +236,10 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
-  private void awaitLeaders(ClusterConfig config, ClusterConnection cluster, boolean isNew)
-      throws InterruptedException {
+  private void awaitLeaders(ClusterConnection cluster, boolean isNew) throws InterruptedException {
     List<String> without =
         Poller.SYSTEM.poll(
-            () -> leaderless(config, cluster.fetchView()),
+            () -> leaderless(cluster.config(), cluster.fetchView()),
             groups -> noneLeft("waiting for leaders of ", groups),
             timeout,
             PAUSE_MILLIS);

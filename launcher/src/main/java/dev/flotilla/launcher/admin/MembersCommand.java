@@ -6,12 +6,12 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.launcher.options.DurationConverter;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -81,8 +81,8 @@ public final class MembersCommand implements Callable<Integer> {
               arity = "0..1",
               description = "As in g1. Default: all groups.")
           @Nullable String group) {
-    String wanted = group == null ? null : options.cluster().config().groupNamed(group).name();
     try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, false)) {
+      String wanted = group == null ? null : cluster.config().groupNamed(group).name();
       ClusterView view = cluster.fetchView().only(wanted);
       ClusterConfig config = cluster.config();
       Diagnosis diagnosis = view.diagnosis();

@@ -5,10 +5,6 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.ClusterDocument;
-import dev.flotilla.server.config.HostPort;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
@@ -17,6 +13,11 @@ import dev.flotilla.proto.admin.v1.ChangeStage;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterDocument;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.json.Json;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -61,9 +62,14 @@ final class Reconfiguration implements AutoCloseable {
   Reconfiguration(Terminal terminal, ClusterOptions options, String group, Duration leaderTimeout) {
     this.terminal = terminal;
     this.options = options;
-    this.config = options.cluster().config();
-    this.group = config.groupNamed(group);
-    this.cluster = new ClusterConnection(config, STATUS_TIMEOUT, false);
+    this.cluster = new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, false);
+    try {
+      this.config = cluster.config();
+      this.group = config.groupNamed(group);
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
     this.leaderTimeout = leaderTimeout;
   }
 
@@ -105,7 +111,9 @@ final class Reconfiguration implements AutoCloseable {
           "At " + address + " is " + status.getName() + ", not " + name + ".",
           "Check the address.");
     }
-    if (status.getReplicasList().stream().noneMatch(r -> r.getGroup() == group.id())) {
+    // From level 3 on, a node opens a replica as soon as meta names it as a learner.
+    if (status.getLevel() < Levels.V0_2
+        && status.getReplicasList().stream().noneMatch(r -> r.getGroup() == group.id())) {
       throw CommandFailure.failed(
           name + " runs, but hosts no replica of " + group.name() + ".",
           "Stop it and start it with: " + start);

@@ -3,15 +3,15 @@ package dev.flotilla.launcher.admin;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.HttpApi;
-import dev.flotilla.server.node.StatusJson;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply.Transfer;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.node.StatusJson;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -60,6 +60,12 @@ public final class StepDownCommand implements Callable<Integer> {
       return stepDownGroup();
     }
     ClusterConfig cluster = options.cluster().config();
+    if (cluster.group(target).isEmpty()) {
+      // The node, or some of its groups, may have come after the file was written.
+      try (ClusterConnection connection = new ClusterConnection(cluster, TIMEOUT, false)) {
+        cluster = connection.config();
+      }
+    }
     Optional<ClusterConfig.Node> node = cluster.node(target);
     return node.isPresent() ? stepDownNode(cluster, node.get()) : stepDownGroup();
   }

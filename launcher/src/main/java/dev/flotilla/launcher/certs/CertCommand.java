@@ -3,11 +3,11 @@ package dev.flotilla.launcher.certs;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.admin.ClusterOptions;
+import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Tls;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.launcher.terminal.Table;
-import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.tls.CertificateIdentity;
 import java.io.IOException;
 import java.security.cert.CertificateParsingException;
@@ -114,6 +114,14 @@ public final class CertCommand implements Runnable {
       @Mixin ClusterOptions options)
       throws IOException {
     Target target = Target.of(options);
+    for (CertificateNames holder : wanted(target.config, holders)) {
+      boolean isNode = holder.identity().role() == CertificateIdentity.Role.NODE;
+      if (isNode && addresses == null && target.config.node(holder.file()).isEmpty()) {
+        throw CommandFailure.usage(
+            "There is no holder " + holder.file() + " in the cluster file.",
+            "For a node that will register itself, name its host with --address HOST.");
+      }
+    }
     Instant now = Instant.now();
     List<String> made =
         target.certificates.createMissing(

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.certs;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
+import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateIdentity;
@@ -47,6 +48,12 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
           CertificateIdentity.node(config.clusterId(), self.id()),
           addresses(List.of(self.grpc(), self.http())));
     }
+    int id = ClusterDocument.isName(name) ? ClusterDocument.idOf(name) : 0;
+    if (id >= 1 && id <= ClusterDocument.MAX_ID && config.known(id).isEmpty()) {
+      // A node that registers itself. The operator names its host.
+      return new CertificateNames(
+          name, CertificateIdentity.node(config.clusterId(), id), new LinkedHashSet<>(LOCAL));
+    }
     String[] parts = name.split("/", 2);
     Role role = role(parts[0]).orElseThrow(() -> unknown(config, name));
     String holder = parts.length == 1 ? parts[0] : parts[1];
@@ -70,7 +77,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   private static CommandFailure unknown(ClusterConfig config, String name) {
     return CommandFailure.usage(
         "There is no holder " + name + ".",
-        "Name a node of the cluster file (%s), balancer, admin, or ROLE/NAME as in user/anna, client/shop, monitor/prometheus, balancer/b2."
+        "Name a node (%s), balancer, admin, or ROLE/NAME as in user/anna, client/shop, monitor/prometheus, balancer/b2."
             .formatted(config.nodes().getFirst().name()));
   }
 

@@ -1,20 +1,19 @@
 package dev.flotilla.launcher.cluster;
 
-import java.util.Set;
-import dev.flotilla.server.upgrade.NodeFolder;
-import dev.flotilla.raft.env.NodeIdentityFile;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.env.DirectoryInUseException;
+import dev.flotilla.raft.env.DirectoryLock;
+import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.PrivateDirectory;
-import dev.flotilla.raft.env.DirectoryInUseException;
-import dev.flotilla.raft.env.DirectoryLock;
-import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.server.upgrade.NodeFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -30,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -87,6 +87,11 @@ public final class DataDirectory {
         Thread.sleep(LOCK_RETRY_MILLIS);
       }
     }
+  }
+
+  /** Whether {@code flotilla up} has written this cluster file, so that nodes may enter it. */
+  public static boolean maintains(Path file) {
+    return file.endsWith(CONFIG_NAME) && Files.exists(file.resolveSibling(CONFIG_LOCK_NAME));
   }
 
   public Path configFile() {

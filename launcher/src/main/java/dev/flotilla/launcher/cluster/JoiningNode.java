@@ -1,13 +1,16 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.config.ClusterConfig.Node;
 import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.layout.LayoutFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -16,15 +19,35 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A node that joins groups of an existing cluster.
+ * A node that joins an existing cluster, or some of its groups.
  *
  * @param groups names of the groups to join
  * @param grpc empty = the next free port of this machine
- * @param http empty = the next free port of this machine
+ * @param http empty = the next free port of this machine, or the usual distance from the gRPC port
+ *     if that is on another host than the first node's
+ * @param listen the host to bind; empty = that of each address
+ * @param zone empty = none is named
  */
 public record JoiningNode(
-    String name, List<String> groups, Optional<HostPort> grpc, Optional<HostPort> http) {
+    String name,
+    List<String> groups,
+    Optional<HostPort> grpc,
+    Optional<HostPort> http,
+    Optional<String> listen,
+    String zone) {
   private static final int MAX_PORTS_TRIED = 1_000;
+
+  public JoiningNode {
+    if (!zone.isEmpty() && !ClusterDocument.isName(zone)) {
+      throw CommandFailure.usage(
+          "--zone: expected a name of letters, digits, dots and dashes, found " + zone + ".", "");
+    }
+  }
+
+  /** Whether the operator has said anything that only makes sense for a node which joins. */
+  public boolean isDescribed() {
+    return !groups.isEmpty() || grpc.isPresent() || http.isPresent() || !zone.isEmpty();
+  }
 
   /**
    * Adds the node to the directory's cluster file, unless it is there, so that the next start of
@@ -42,18 +65,19 @@ public record JoiningNode(
         });
   }
 
-  /** Adds the groups to the node in memory only, for a cluster file that the user maintains. */
+  /** Adds the node, or its groups, in memory only, for a cluster file that the user maintains. */
   public ClusterConfig joined(ClusterConfig config) {
-    Node node =
-        config
-            .node(name)
-            .orElseThrow(() ->
-                CommandFailure.badConfiguration(
-                    "The cluster file has no node " + name + ".",
-                    "Add it under nodes, with its addresses and join: ["
-                        + String.join(", ", groups)
-                        + "]."));
-    return config.with(joined(config, node));
+    return config.with(joined(config, config.node(name).orElseGet(() -> created(config))));
+  }
+
+  /** The node as it has registered itself at an earlier start; empty if it has not. */
+  public Optional<NodeSpec> registered(ClusterConfig config) {
+    return ClusterDocument.isName(name)
+        ? LayoutFile.read(config.directory().resolve(name)).stream()
+            .flatMap(state -> state.nodes().values().stream())
+            .filter(node -> node.getName().equals(name))
+            .findFirst()
+        : Optional.empty();
   }
 
   private Node joined(ClusterConfig config, Node node) {
@@ -68,7 +92,7 @@ public record JoiningNode(
       }
       joins.add(found.id());
     }
-    return node.joining(joins);
+    return node.joining(joins).in(zone.isEmpty() ? node.zone() : zone);
   }
 
   private Node created(ClusterConfig config) {
@@ -89,12 +113,46 @@ public record JoiningNode(
     Preflight.addresses(config).values().forEach(address -> taken.add(address.port()));
     Node first = config.nodes().getFirst();
     int offset = id - first.id();
+    Optional<NodeSpec> before = registered(config);
+    HostPort grpcAddress =
+        grpc.or(() -> before.flatMap(node -> HostPort.parse(node.getAddress())))
+            .orElseGet(() -> takePort(requireLocal(first.grpc()), offset, taken));
+    taken.add(grpcAddress.port());
+    HostPort httpAddress =
+        http.or(() ->
+                before
+                    .filter(node -> node.getAddress().equals(grpcAddress.toString()))
+                    .flatMap(node -> HostPort.parse(node.getHttpAddress())))
+            .orElseGet(() ->
+                grpcAddress.host().equals(first.http().advertise().host())
+                    ? takePort(first.http().advertise(), offset, taken)
+                    : besideGrpc(grpcAddress));
     return new Node(
-        id,
-        name,
-        Endpoint.of(grpc.orElseGet(() -> takePort(first.grpc().listen(), offset, taken))),
-        Endpoint.of(http.orElseGet(() -> takePort(first.http().listen(), offset, taken))),
-        config.directory().resolve(name));
+        id, name, endpoint(grpcAddress), endpoint(httpAddress), config.directory().resolve(name));
+  }
+
+  /** Free ports are a default only where all nodes share this machine. */
+  private HostPort requireLocal(Endpoint first) {
+    if (!first.advertise().isLoopback()) {
+      throw CommandFailure.usage(
+          "The cluster file does not say where " + name + " is.",
+          "Name the address that other nodes dial with --grpc HOST:PORT, or in FLOTILLA_NODE_GRPC.");
+    }
+    return first.advertise();
+  }
+
+  private static HostPort besideGrpc(HostPort grpcAddress) {
+    int port = grpcAddress.port() + LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
+    if (port > 65_535) {
+      throw CommandFailure.usage(
+          "Port " + grpcAddress.port() + " leaves no room for the HTTP port.",
+          "Name it with --http HOST:PORT.");
+    }
+    return new HostPort(grpcAddress.host(), port);
+  }
+
+  private Endpoint endpoint(HostPort address) {
+    return new Endpoint(new HostPort(listen.orElse(address.host()), address.port()), address);
   }
 
   private static int nextId(ClusterConfig config) {

@@ -1,15 +1,17 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.server.node.NodeInstance;
 import dev.flotilla.server.node.NodeResources;
-import dev.flotilla.raft.FatalHandler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -20,6 +22,8 @@ import org.slf4j.LoggerFactory;
 /** All nodes and the balancer in this JVM, sharing event loops and the state engines' memory. */
 public final class JvmCluster {
   private static final Logger LOG = LoggerFactory.getLogger(JvmCluster.class);
+
+  private static final long DISMISSED_STOP_MILLIS = 1_000;
 
   private final ClusterConfig config;
   private final NodeResources shared;
@@ -46,7 +50,8 @@ public final class JvmCluster {
   public static JvmCluster start(
       ClusterConfig config, boolean chaos, BalancerInstance.Operator operator, FatalHandler fatal)
       throws IOException {
-    NodeResources shared = NodeResources.create(config, config.nodes());
+    List<ClusterConfig.Node> remaining = CurrentLayout.lastKnown(config).remainingOf(config);
+    NodeResources shared = NodeResources.create(config, remaining);
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();
     List<Future<?>> starts = new ArrayList<>();
     Future<BalancerInstance> balancer;
@@ -56,7 +61,7 @@ public final class JvmCluster {
             Runtime.getRuntime().availableProcessors() + 1,
             Thread.ofPlatform().daemon().name("start-", 0).factory())) {
       balancer = starters.submit(() -> BalancerInstance.start(config, operator, shared.network()));
-      for (ClusterConfig.Node node : config.nodes()) {
+      for (ClusterConfig.Node node : remaining) {
         starts.add(
             starters.submit(() ->
                 nodes.put(node.name(), new NodeInstance(config, node, shared, chaos, fatal))));
@@ -88,6 +93,18 @@ public final class JvmCluster {
       case Error error -> throw error;
       case Throwable other -> throw new IOException(other);
     }
+  }
+
+  /** Stops a node that the cluster has dismissed, if there is one, and returns the reason. */
+  Optional<String> stopDismissed() {
+    for (Map.Entry<String, NodeInstance> node : nodes.entrySet()) {
+      if (node.getValue().dismissed().isDone()) {
+        nodes.remove(node.getKey());
+        end(node.getValue(), DISMISSED_STOP_MILLIS);
+        return Optional.of(node.getValue().dismissed().join().message());
+      }
+    }
+    return Optional.empty();
   }
 
   /** Whether the node or the balancer of this name runs here. */

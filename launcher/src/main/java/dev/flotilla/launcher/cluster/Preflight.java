@@ -9,16 +9,22 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Checks that run before a start, so that it does not fail halfway. */
 public final class Preflight {
   /** With less free space, the logs and RocksDB would soon fill the disk. */
   static final long MIN_FREE_BYTES = 256L << 20;
+
+  private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(30);
+  private static final long ADDRESS_POLL_MILLIS = 250;
 
   private Preflight() {}
 
@@ -75,16 +81,10 @@ public final class Preflight {
   public static void requireFreePorts(Map<String, HostPort> wanted, String advice) {
     List<String> conflicts = new ArrayList<>();
     wanted.forEach((use, address) -> {
-      if (new InetSocketAddress(address.host(), 0).isUnresolved()) {
-        throw CommandFailure.badConfiguration(
-            "%s: unknown host %s (%s).".formatted(address, address.host(), use),
-            "Look for a typing error, and for the name in /etc/hosts or DNS.");
-      }
-      if (!canBind(address.host(), 0)) {
-        throw CommandFailure.badConfiguration(
-            "%s is not an address of this machine (%s).".formatted(address, use),
-            "Use a local address, or set listen to 0.0.0.0 and advertise to this address.");
-      }
+      notLocal(use, address)
+          .ifPresent(failure -> {
+            throw failure;
+          });
       holder(address)
           .ifPresent(holder ->
               conflicts.add(
@@ -96,6 +96,50 @@ public final class Preflight {
               + String.join("\n", conflicts),
           advice);
     }
+  }
+
+  /**
+   * Waits until the addresses belong to this machine. At boot a service may start before its
+   * interface is up or its name is known.
+   *
+   * @param warn gets the reason at once, for an operator who has made a typing error
+   * @throws CommandFailure with the exit code 1, after which a service manager starts it again
+   */
+  public static void awaitAddresses(
+      Map<String, HostPort> wanted, Poller poller, Consumer<String> warn)
+      throws InterruptedException {
+    Supplier<Optional<CommandFailure>> missing =
+        () ->
+            wanted.entrySet().stream()
+                .flatMap(each -> notLocal(each.getKey(), each.getValue()).stream())
+                .findFirst();
+    Optional<CommandFailure> first = missing.get();
+    if (first.isEmpty()) {
+      return;
+    }
+    warn.accept(
+        "warning: %s Waiting up to %d s for it."
+            .formatted(first.get().text(), ADDRESS_TIMEOUT.toSeconds()));
+    Optional<CommandFailure> last =
+        poller.poll(missing, Optional::isEmpty, ADDRESS_TIMEOUT, ADDRESS_POLL_MILLIS);
+    if (last.isPresent()) {
+      throw CommandFailure.failed(last.get().text(), last.get().advice());
+    }
+  }
+
+  private static Optional<CommandFailure> notLocal(String use, HostPort address) {
+    if (new InetSocketAddress(address.host(), 0).isUnresolved()) {
+      return Optional.of(
+          CommandFailure.badConfiguration(
+              "%s: unknown host %s (%s).".formatted(address, address.host(), use),
+              "Look for a typing error, and for the name in /etc/hosts or DNS."));
+    }
+    return canBind(address.host(), 0)
+        ? Optional.empty()
+        : Optional.of(
+            CommandFailure.badConfiguration(
+                "%s is not an address of this machine (%s).".formatted(address, use),
+                "Use a local address, or set listen to 0.0.0.0 and advertise to this address."));
   }
 
   /** Describes the port's owner, as in {@code held by pid 7 (java)}; empty if it is free. */

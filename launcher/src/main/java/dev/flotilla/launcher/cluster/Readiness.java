@@ -4,6 +4,7 @@ import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.CurrentLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,8 +48,9 @@ public record Readiness(ClusterView view, List<String> missing) {
       throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
+      cluster.startFrom(CurrentLayout.lastKnown(config));
       while (true) {
-        Readiness found = of(config, cluster.fetchView());
+        Readiness found = of(cluster.config(), cluster.fetchView());
         if (found.serves() || cancelled.getAsBoolean() || System.nanoTime() - deadline >= 0) {
           return found;
         }

@@ -1,11 +1,12 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.CurrentLayout;
+import dev.flotilla.server.node.PrivateDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -106,7 +108,7 @@ public final class Supervisor implements AutoCloseable {
   public synchronized void start(Commands children) throws IOException {
     commands = children;
     PrivateDirectory.create(config.logDirectory());
-    for (ClusterConfig.Node node : config.nodes()) {
+    for (ClusterConfig.Node node : CurrentLayout.lastKnown(config).remainingOf(config)) {
       spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
     }
     spawn(children, BALANCER, Redirect.to(logFile(BALANCER + ".out")));
@@ -135,7 +137,9 @@ public final class Supervisor implements AutoCloseable {
     Map<String, SupervisedProcess> before = Map.copyOf(processes);
     before.forEach(this::removeIfEnded);
     serveRequests();
-    if (processes.equals(before)) {
+    Optional<String> dismissal = inThisJvm == null ? Optional.empty() : inThisJvm.stopDismissed();
+    dismissal.ifPresent(terminal::line);
+    if (processes.equals(before) && dismissal.isEmpty()) {
       return;
     }
     try {
@@ -157,6 +161,11 @@ public final class Supervisor implements AutoCloseable {
     long pid = process.handle().pid();
     String who = name + " (pid " + pid + ") ";
     Process child = process.child();
+    if (isNode(name) && CurrentLayout.lastKnown(config).config().node(name).isEmpty()) {
+      LOG.info("event=node-removed name={} pid={}", name, pid);
+      terminal.line(who + "was removed from the cluster and has stopped.");
+      return;
+    }
     if (child == null || commands == null) {
       LOG.warn("event=process-ended name={} pid={}", name, pid);
       String advice = isNode(name) ? ". Start it again with: flotilla node " + name : "";
@@ -226,8 +235,14 @@ public final class Supervisor implements AutoCloseable {
   /** The current content of {@code cluster.json}. */
   public synchronized ProcessFile file() {
     List<String> childArguments = commands == null ? null : commands.arguments();
+    CurrentLayout current = CurrentLayout.lastKnown(config);
     return ProcessFile.of(
-        config, directory.configFile(), startedMillis, this::pidOf, childArguments, etcdProblem);
+        config.with(current.config().groups(), current.remainingOf(config)),
+        directory.configFile(),
+        startedMillis,
+        this::pidOf,
+        childArguments,
+        etcdProblem);
   }
 
   /**

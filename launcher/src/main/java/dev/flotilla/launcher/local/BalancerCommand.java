@@ -1,17 +1,18 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.Inbox;
+import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.SetOption;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
-import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.SetOption;
-import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -65,21 +66,22 @@ public final class BalancerCommand implements Callable<Integer> {
     ClusterConfig cluster = clusterOption.config(overrides);
     HostPort listen = cluster.balancer().listen();
     Preflight.requireProtected(cluster, Map.of("balancer http", listen));
+    Preflight.awaitAddresses(Map.of("balancer http", listen), Poller.SYSTEM, terminal::problem);
     Preflight.requireFreePorts(
         Map.of("balancer http", listen),
         "Stop that program, or choose another address with --set balancer.http=HOST:PORT.");
-    cluster
-        .etcdPorts()
-        .forEach((key, port) -> {
-          Map<String, HostPort> address = Map.of(key, port.etcd().listen());
-          Preflight.requireProtected(cluster, address);
-          Preflight.requireFreePorts(
-              address,
-              "Choose another address with --set "
-                  + key
-                  + "=HOST:PORT"
-                  + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
-        });
+    for (Map.Entry<String, ClusterConfig.Namespace> port : cluster.etcdPorts().entrySet()) {
+      String key = port.getKey();
+      Map<String, HostPort> address = Map.of(key, port.getValue().etcd().listen());
+      Preflight.requireProtected(cluster, address);
+      Preflight.awaitAddresses(address, Poller.SYSTEM, terminal::problem);
+      Preflight.requireFreePorts(
+          address,
+          "Choose another address with --set "
+              + key
+              + "=HOST:PORT"
+              + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
+    }
     // Several balancers may share a log directory. Add the port to the log's name if the address
     // differs from the cluster file's.
     boolean hasConfiguredAddress =

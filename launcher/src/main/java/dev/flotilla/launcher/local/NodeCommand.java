@@ -7,12 +7,14 @@ import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.JoiningNode;
+import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.config.HostPort;
@@ -25,7 +27,6 @@ import dev.flotilla.server.node.NodeResources;
 import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.server.node.ProcessTerminator;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,20 +42,26 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "node",
     description = {
-      "Runs one node of a cluster; with --join, a new one.",
+      "Runs one node of a cluster, or a new one.",
       "",
       "On SIGTERM or Ctrl-C, the node transfers its leaderships, flushes and exits. Exit code 70",
       "if its disk failed or is damaged. Beside a running flotilla up, it ends with that cluster.",
       "",
+      "A node that the cluster file does not name registers itself, with the number at the end",
+      "of its name as its id. It then takes part in new groups, and takes over replicas of nodes",
+      "that are removed. Beside flotilla up it gets the next free ports, and starts with that",
+      "cluster from then on. A node that is removed stops with exit code 0.",
+      "",
       "With --join, the node hosts a passive replica until flotilla members add adds it to the",
-      "group. In a flotilla up directory, a new node takes its id from its name and the next",
-      "free ports. It is saved in the cluster file, so later starts need no --join.",
+      "group.",
       "",
       "A node without data waits for the members that have it. For a new cluster, start all",
       "nodes and then run flotilla init once. flotilla up does this automatically."
     },
     footer = {
-      "  flotilla node n10 --join g1                  a tenth node beside flotilla up, for group g1",
+      "  flotilla node n10 --zone b                   a tenth node beside flotilla up",
+      "  flotilla node n10 --zone b --grpc db10:7001 --cluster cluster.yaml",
+      "  flotilla node n10 --join g1                  the same, for group g1",
       "  flotilla members add g1 n10                  then, in another terminal, adds it",
       "  flotilla node n3                             n3 of ./flotilla-data again, after kill -9",
       "  flotilla node n1 --cluster cluster.yaml       n1 of a cluster file of your own",
@@ -86,16 +93,35 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Option(
       names = "--grpc",
+      defaultValue = "${env:FLOTILLA_NODE_GRPC}",
       paramLabel = "HOST:PORT",
       description =
-          "Where a new node listens for peers and balancers. Default: the next free port.")
+          "Where peers and balancers reach a new node. Default: FLOTILLA_NODE_GRPC, else the next free port.")
   private @Nullable String grpc;
 
   @Option(
       names = "--http",
+      defaultValue = "${env:FLOTILLA_NODE_HTTP}",
       paramLabel = "HOST:PORT",
-      description = "Where a new node serves its status. Default: the next free port.")
+      description =
+          "Where a new node serves its status. Default: FLOTILLA_NODE_HTTP, else the next free port, or on a host of its own the gRPC port plus 1080.")
   private @Nullable String http;
+
+  @Option(
+      names = "--listen",
+      paramLabel = "HOST",
+      defaultValue = "${env:FLOTILLA_NODE_LISTEN}",
+      description =
+          "What a new node binds, as in 0.0.0.0. Default: FLOTILLA_NODE_LISTEN, else the host of its addresses.")
+  private @Nullable String listen;
+
+  @Option(
+      names = "--zone",
+      paramLabel = "ZONE",
+      defaultValue = "${env:FLOTILLA_NODE_ZONE}",
+      description =
+          "The node's failure domain. New groups spread over zones. Default: FLOTILLA_NODE_ZONE, else the zone that it had.")
+  private @Nullable String zone;
 
   @Option(
       names = "--enable-chaos",
@@ -136,17 +162,32 @@ public final class NodeCommand implements Callable<Integer> {
   private ClusterConfig cluster(String self, Overrides overrides)
       throws IOException, InterruptedException {
     JoiningNode joining =
-        new JoiningNode(self, List.copyOf(join), address("--grpc", grpc), address("--http", http));
-    Path file = clusterOption.configFile();
-    if (!join.isEmpty() && isLocal()) {
-      return joining.enter(new DataDirectory(clusterOption.directory()), overrides);
+        new JoiningNode(
+            self,
+            List.copyOf(join),
+            address("--grpc", grpc),
+            address("--http", http),
+            Optional.ofNullable(listen).filter(host -> !host.isEmpty()),
+            zone == null ? "" : zone);
+    ClusterConfig cluster = ClusterYaml.read(clusterOption.configFile(), overrides);
+    boolean inFile = cluster.node(self).isPresent();
+    // Elsewhere a bare name that the file lacks is more likely a typing error than a new node.
+    boolean isNew =
+        !inFile
+            && cluster.node("n" + self).isEmpty()
+            && (isLocal()
+                ? ClusterDocument.idOf(self) > 0
+                : joining.registered(cluster).isPresent());
+    if (!isNew && !joining.isDescribed()) {
+      return cluster;
     }
-    ClusterConfig cluster = ClusterYaml.read(file, overrides);
-    return join.isEmpty() ? cluster : joining.joined(cluster);
+    return isLocal()
+        ? joining.enter(new DataDirectory(clusterOption.directory()), overrides)
+        : joining.joined(cluster);
   }
 
   private static Optional<HostPort> address(String option, @Nullable String text) {
-    if (text == null) {
+    if (text == null || text.isEmpty()) {
       return Optional.empty();
     }
     Optional<HostPort> address = HostPort.parse(text).filter(parsed -> !parsed.isWildcard());
@@ -161,10 +202,11 @@ public final class NodeCommand implements Callable<Integer> {
   }
 
   private int run(ClusterConfig cluster, ClusterConfig.Node self, Overrides overrides)
-      throws IOException {
+      throws IOException, InterruptedException {
     Map<String, HostPort> addresses =
         Map.of("grpc", self.grpc().listen(), "http", self.http().listen());
     Preflight.requireProtected(cluster, addresses);
+    Preflight.awaitAddresses(addresses, Poller.SYSTEM, terminal::problem);
     Preflight.requireFreePorts(
         addresses,
         "Stop that program, or give %s other addresses in %s."
@@ -236,7 +278,10 @@ public final class NodeCommand implements Callable<Integer> {
 
   /** Whether the node belongs to a cluster of {@code flotilla up}, which maintains its file. */
   private boolean isLocal() {
-    return clusterOption.file().isEmpty();
+    return clusterOption
+        .file()
+        .map(file -> !supervised && DataDirectory.maintains(file))
+        .orElse(true);
   }
 
   private void printJoinAdvice(ClusterConfig.Node self) {
@@ -258,7 +303,7 @@ public final class NodeCommand implements Callable<Integer> {
             CommandFailure.badConfiguration(
                 "%s has no node %s%s."
                     .formatted(clusterOption.configFile(), wanted, DidYouMean.hint(wanted, names)),
-                "It names %s. For a new node, add --join GROUP."
+                "It names %s. For a new node, add --grpc HOST:PORT or --zone ZONE."
                     .formatted(String.join(", ", names))));
   }
 }

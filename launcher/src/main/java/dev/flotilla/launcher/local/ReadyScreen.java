@@ -4,9 +4,9 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.admin.ClusterTable;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.StartScript;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -85,10 +85,10 @@ final class ReadyScreen {
     Table table =
         new Table("NODE", "GROUP", "GRPC", "HTTP", ">PID", "DIRECTORY", view == null ? "" : "ROLE");
     for (ProcessFile.NodeEntry node : file.nodes()) {
-      List<String> groups = groups(node);
+      List<String> groups = view == null ? groups(node) : groups(view, node.id());
       table.row(
           node.name(),
-          groups.size() > MAX_NAMED ? groups.size() + " groups" : node.group(),
+          groups.size() > MAX_NAMED ? groups.size() + " groups" : String.join(",", groups),
           node.grpc(),
           node.http(),
           node.pid(),
@@ -100,6 +100,16 @@ final class ReadyScreen {
 
   private static List<String> groups(ProcessFile.NodeEntry node) {
     return node.group().isEmpty() ? List.of() : List.of(node.group().split(","));
+  }
+
+  /** Groups come and go while the cluster runs, so the view knows them better than the file. */
+  private static List<String> groups(ClusterView view, int node) {
+    return view.groups().stream()
+        .filter(group ->
+            Stream.concat(group.members().stream(), group.others().stream())
+                .anyMatch(member -> member.node().id() == node))
+        .map(ClusterView.Group::name)
+        .toList();
   }
 
   /** The node's roles as a table cell. */

@@ -30,6 +30,7 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.server.node.HostedGroups;
 import dev.flotilla.server.node.ProcessTerminator;
@@ -98,6 +99,9 @@ public final class UpCommand implements Callable<Integer> {
   private int run(LocalLayout layout, DataDirectory directory, Overrides overrides, long startNanos)
       throws IOException, InterruptedException {
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
+    if (options.processes) {
+      StartScript.require(StartScript.path(), "--processes"); // before anything is deleted
+    }
     if (options.fresh && clearFor(options, directory)) {
       String deleted = "Deleted the data in " + directory.path();
       output.print(terminal, Json.object("message", deleted), deleted);
@@ -116,14 +120,16 @@ public final class UpCommand implements Callable<Integer> {
             options.processes ? "supervisor" : "flotilla",
             false,
             supervised);
+    CurrentLayout known = CurrentLayout.lastKnown(config);
+    ClusterConfig current = config.with(known.config().groups(), known.remainingOf(config));
     if (!output.json()) {
-      Banner.print(terminal, Version.text(), describeLayout(config));
+      Banner.print(terminal, Version.text(), describeLayout(current));
     }
     if (config.isInsecure()) {
       terminal.problem(
           "warning: insecure: everybody who reaches the ports reads and changes everything");
     }
-    warnOfLostData(config);
+    warnOfLostData(current);
     try (Supervisor supervisor =
         new Supervisor(directory, config, terminal, signals, etcdProblem)) {
       start(supervisor, config, directory);

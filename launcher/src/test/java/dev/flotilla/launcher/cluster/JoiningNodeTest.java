@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -41,7 +41,8 @@ class JoiningNodeTest {
   }
 
   private static JoiningNode joining(String name, String... groups) {
-    return new JoiningNode(name, List.of(groups), Optional.empty(), Optional.empty());
+    return new JoiningNode(
+        name, List.of(groups), Optional.empty(), Optional.empty(), Optional.empty(), "");
   }
 
   private ClusterConfig.Node enter(JoiningNode node) throws Exception {
@@ -84,7 +85,9 @@ class JoiningNodeTest {
     HostPort grpc = new HostPort("10.1.1.1", 7_000);
     HostPort http = new HostPort("10.1.1.1", 8_000);
     ClusterConfig.Node node =
-        enter(new JoiningNode("n4", List.of("g1"), Optional.of(grpc), Optional.of(http)));
+        enter(
+            new JoiningNode(
+                "n4", List.of("g1"), Optional.of(grpc), Optional.of(http), Optional.empty(), ""));
     assertThat(node.grpc().advertise()).isEqualTo(grpc);
     assertThat(node.http().advertise()).isEqualTo(http);
   }
@@ -137,5 +140,24 @@ class JoiningNodeTest {
     all.forEach(CompletableFuture::join);
     ClusterConfig stored = directory.stored().orElseThrow();
     assertThat(stored.nodes()).hasSize(11);
+  }
+
+  @Test
+  void aNodeOnAnotherMachineNeedsOnlyItsGrpcAddressAndChangesNoFile() throws Exception {
+    String before = Files.readString(directory.configFile());
+    JoiningNode node =
+        new JoiningNode(
+            "n10",
+            List.of(),
+            HostPort.parse("db10:7001"),
+            Optional.empty(),
+            Optional.of("0.0.0.0"),
+            "b");
+    ClusterConfig.Node joined = node.joined(directory.stored().orElseThrow()).node(10);
+
+    assertThat(joined.zone()).isEqualTo("b");
+    assertThat(joined.grpc().listen()).hasToString("0.0.0.0:7001");
+    assertThat(joined.http().advertise()).hasToString("db10:8081");
+    assertThat(directory.configFile()).hasContent(before);
   }
 }

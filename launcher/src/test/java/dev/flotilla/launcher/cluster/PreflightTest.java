@@ -2,22 +2,26 @@ package dev.flotilla.launcher.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.raft.env.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -117,5 +121,23 @@ class PreflightTest {
                 () -> Preflight.requireFreePorts(Map.of("n1 grpc", new HostPort(host, 26_500)), ""))
             .withMessage(problem)
             .satisfies(e -> assertThat(e.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION)));
+  }
+
+  /** 192.0.2.1 is reserved for documentation; the check only tries to bind it. */
+  @Test
+  void anAddressThatIsNotUpYetIsAwaitedAndItsAbsenceAllowsARestart() throws Exception {
+    Map<String, HostPort> wanted = new HashMap<>(Map.of("grpc", new HostPort("192.0.2.1", 7_001)));
+    List<String> warnings = new ArrayList<>();
+    AtomicLong nanos = new AtomicLong();
+    Poller never = new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
+    assertThatThrownBy(() -> Preflight.awaitAddresses(wanted, never, warnings::add))
+        .isInstanceOfSatisfying(
+            CommandFailure.class, e -> assertThat(e.exitCode()).isEqualTo(ExitCode.FAILED));
+    assertThat(warnings).singleElement().asString().contains("is not an address of this machine");
+
+    Poller comesUp =
+        new Poller(nanos::get, _ -> wanted.put("grpc", new HostPort("127.0.0.1", 7_001)));
+    Preflight.awaitAddresses(wanted, comesUp, warnings::add);
+    assertThat(warnings).hasSize(2);
   }
 }

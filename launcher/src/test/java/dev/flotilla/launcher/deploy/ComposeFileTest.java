@@ -71,7 +71,7 @@ class ComposeFileTest {
     services()
         .forEach((name, service) -> {
           List<String> volumes = list(service.path("volumes"));
-          assertThat(volumes.contains(mount)).as(name).isEqualTo(name.matches("n[0-9]|balancer"));
+          assertThat(volumes.contains(mount)).as(name).isEqualTo(name.matches("n[0-9]+|balancer"));
           assertThat(volumes.stream().anyMatch(volume -> volume.startsWith("admin:")))
               .as(name)
               .isEqualTo(name.equals("admin"));
@@ -105,7 +105,7 @@ class ComposeFileTest {
                 .path("internal")
                 .asBoolean(false))
         .isTrue();
-    Set<String> nodes = new TreeSet<>(Set.of("admin"));
+    Set<String> nodes = new TreeSet<>(Set.of("admin", "n10"));
     cluster().nodes().forEach(node -> nodes.add(node.name()));
     services()
         .forEach((name, service) ->
@@ -139,7 +139,7 @@ class ComposeFileTest {
             .isEqualTo(
                 Set.of("prometheus", "grafana").contains(name)
                     ? List.of("observability")
-                    : List.of()));
+                    : name.equals("n10") ? List.of("grow") : List.of()));
     for (String name : List.of("prometheus", "grafana")) {
       List<String> mounted =
           list(services.get(name).path("volumes")).stream()

@@ -87,7 +87,8 @@ class HelmChartTest {
       assertThat(spec.path("replicas").asInt(0)).isEqualTo(3);
       // Founders begin a group together: none may wait for another to be ready.
       assertThat(spec.path("podManagementPolicy").asString("")).isEqualTo("Parallel");
-      assertThat(spec.path("updateStrategy").path("type").asString("")).isEqualTo("RollingUpdate");
+      // With that policy, a rolling update deletes a pod while another one is down.
+      assertThat(spec.path("updateStrategy").path("type").asString("")).isEqualTo("OnDelete");
       assertThat(texts(spec.path("persistentVolumeClaimRetentionPolicy")))
           .isEqualTo(Map.of("whenDeleted", "Retain", "whenScaled", "Retain"));
       assertThat(spec.path("volumeClaimTemplates").size()).isEqualTo(1);
@@ -113,17 +114,6 @@ class HelmChartTest {
     JsonNode ports = manifests.the("Service", "flotilla-balancer").path("spec").path("ports");
     assertThat(ports.path(1).path("port").asInt(0)).isEqualTo(2379);
     assertThat(manifests.the("NetworkPolicy", "flotilla-balancer").toString()).contains("2379");
-  }
-
-  @Test
-  void everyGroupHasABudgetOfOnePodAtATime() throws IOException {
-    Manifests manifests = render(DEFAULTS);
-    for (JsonNode set : manifests.ofKind("StatefulSet")) {
-      JsonNode budget = manifests.the("PodDisruptionBudget", nameOf(set)).path("spec");
-      assertThat(budget.path("maxUnavailable").asInt(0)).isEqualTo(1);
-      assertThat(texts(budget.path("selector").path("matchLabels")))
-          .isEqualTo(texts(set.path("spec").path("selector").path("matchLabels")));
-    }
   }
 
   @Test
@@ -240,13 +230,6 @@ class HelmChartTest {
     assertThat(manifests.ofKind("StatefulSet")).hasSize(1);
     assertThat(manifests.the("StatefulSet", "flotilla-g1").path("spec").path("replicas").asInt(0))
         .isEqualTo(5);
-    assertThat(
-            manifests
-                .the("PodDisruptionBudget", "flotilla-g1")
-                .path("spec")
-                .path("maxUnavailable")
-                .asInt(0))
-        .isEqualTo(1);
     assertThat(cluster(manifests).groups().getFirst().nodes())
         .containsExactly(101, 102, 103, 104, 105);
   }
@@ -466,8 +449,8 @@ class HelmChartTest {
   void groupsDoNotShareAnIdOrAName() {
     String twins = "groups: [{name: g1, id: 1, founders: 3}, {name: %s, id: %d, founders: 3}]";
     assertThatThrownBy(() -> render(twins.formatted("g2", 1)))
-        .hasMessageContaining("two groups have the id 1");
+        .hasMessageContaining("two groups or pools have the id 1");
     assertThatThrownBy(() -> render(twins.formatted("g1", 2)))
-        .hasMessageContaining("two groups are called g1");
+        .hasMessageContaining("two groups or pools are called g1");
   }
 }

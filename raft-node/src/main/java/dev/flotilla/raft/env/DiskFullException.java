@@ -1,7 +1,6 @@
 package dev.flotilla.raft.env;
 
 import java.io.IOException;
-import java.util.regex.Pattern;
 
 /**
  * The disk is full. Unlike other I/O failures this one is temporary: the write can be retried
@@ -9,10 +8,6 @@ import java.util.regex.Pattern;
  */
 public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
-
-  /** Linux error messages, as libraries pass them on. */
-  private static final Pattern MESSAGES =
-      Pattern.compile("no space left on device|disk quota exceeded", Pattern.CASE_INSENSITIVE);
 
   /** Guards against a cycle of causes. */
   private static final int MAX_CAUSES = 16;
@@ -30,7 +25,8 @@ public final class DiskFullException extends IOException {
     Throwable at = failure;
     for (int i = 0; at != null && i < MAX_CAUSES; i++) {
       if (at instanceof DiskFullException
-          || MESSAGES.matcher(String.valueOf(at.getMessage())).find()) {
+          || SystemError.NO_SPACE.isIn(at.getMessage())
+          || SystemError.QUOTA_EXCEEDED.isIn(at.getMessage())) {
         return true;
       }
       at = at.getCause();

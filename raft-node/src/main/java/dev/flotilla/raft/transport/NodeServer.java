@@ -5,6 +5,7 @@ import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.raft.env.SystemError;
 import io.grpc.Server;
 import io.grpc.Status;
 import java.io.IOException;
@@ -93,7 +94,7 @@ public final class NodeServer implements AutoCloseable {
       String message = String.valueOf(cause.getMessage());
       // Netty's native transport has its own exception for a failed bind, with the same system
       // message.
-      if (message.contains("Address already in use")) {
+      if (SystemError.ADDRESS_IN_USE.isIn(message)) {
         return "the port is in use";
       }
       if (cause instanceof BindException || cause.getCause() == null) {

@@ -31,6 +31,10 @@ public final class Overrides {
           "FLOTILLA_CLUSTER",
           "FLOTILLA_LOG_LEVEL",
           "FLOTILLA_LOG_OUTPUT",
+          "FLOTILLA_NODE_GRPC",
+          "FLOTILLA_NODE_HTTP",
+          "FLOTILLA_NODE_LISTEN",
+          "FLOTILLA_NODE_ZONE",
           "FLOTILLA_TOKEN");
 
   private final Map<String, String> flags;

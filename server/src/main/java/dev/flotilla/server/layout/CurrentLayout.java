@@ -94,6 +94,11 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
         .orElseGet(() -> of(file));
   }
 
+  /** The nodes of the file that the cluster has not removed. */
+  public List<ClusterConfig.Node> remainingOf(ClusterConfig file) {
+    return file.nodes().stream().filter(node -> config.known(node.id()).isPresent()).toList();
+  }
+
   private static SortedMap<Integer, ClusterConfig.Node> nodes(
       ClusterConfig file, ClusterLayout answer) {
     SortedMap<Integer, ClusterConfig.Node> nodes = new TreeMap<>();
