@@ -5,27 +5,17 @@ import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
-import dev.flotilla.raft.fsm.StateStorageException;
-import dev.flotilla.raft.node.AgentRunner;
-import dev.flotilla.raft.node.FileThread;
-import dev.flotilla.raft.node.NodeLoop;
-import dev.flotilla.raft.node.NodeRuntime;
-import dev.flotilla.raft.recovery.NodeRecovery;
-import dev.flotilla.raft.replica.StorageFailure;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,39 +26,26 @@ import org.slf4j.LoggerFactory;
 public final class RaftNode implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
 
-  /** Time for each thread to finish its pass when the node stops. */
-  private static final long JOIN_MILLIS = 5_000;
-
   /** Extra time for a drain to report that its timeout has passed. */
   private static final long DRAIN_GRACE_MILLIS = 500;
 
   private final NodeOptions options;
-  private final NodeEnvironment env;
-  private final NodeRuntime runtime;
-  private final FileThread files;
-  private final AgentRunner loop;
-  private final AgentRunner applier;
-  private final AgentRunner snapshots;
+  private final NodeProvider.Node runtime;
+  private final Runnable stop;
   private final AtomicBoolean closed = new AtomicBoolean();
-  private volatile Deque<AutoCloseable> resources = new ArrayDeque<>();
 
-  private RaftNode(
-      NodeOptions options,
-      NodeEnvironment env,
-      NodeRuntime runtime,
-      FileThread files,
-      FatalHandler fatal) {
+  RaftNode(NodeOptions options, NodeProvider.Running running) {
     this.options = options;
-    this.env = env;
-    this.runtime = runtime;
-    this.files = files;
-    String name = options.name();
-    this.loop = thread(name + "-loop", runtime.loop()::pass, fatal);
-    this.applier = thread(name + "-applier", runtime.applier()::pass, fatal);
-    this.snapshots = thread(name + "-snapshot", runtime.snapshots()::pass, fatal);
-    runtime.loop().onEvents(loop::wake);
-    runtime.applier().onWork(applier::wake);
-    runtime.snapshots().onWork(snapshots::wake);
+    this.runtime = running.node();
+    this.stop = running.stop();
+  }
+
+  static NodeProvider provider() {
+    return ServiceLoader.load(NodeProvider.class, NodeProvider.class.getClassLoader())
+        .findFirst()
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "the jar lacks META-INF/services/" + NodeProvider.class.getName()));
   }
 
   /**
@@ -90,28 +67,7 @@ public final class RaftNode implements AutoCloseable {
   public static RaftNode start(
       NodeOptions options, NodeEnvironment env, List<ReplicaSpec> replicas, FatalHandler fatal)
       throws IOException {
-    AtomicBoolean reported = new AtomicBoolean();
-    FatalHandler once =
-        (exitCode, reason, cause) -> {
-          if (reported.compareAndSet(false, true)) {
-            fatal.fatal(exitCode, reason, cause);
-          }
-        };
-    String filesName = options.name() + "-files";
-    FileThread files = new FileThread(filesName, e -> failed(once, filesName, e));
-    RaftNode node;
-    try {
-      NodeRuntime runtime = NodeRecovery.recover(options, env, replicas, once, files);
-      node = new RaftNode(options, env, runtime, files, once);
-    } catch (IOException | RuntimeException e) {
-      files.close();
-      throw e;
-    }
-    node.loop.start();
-    node.applier.start();
-    node.snapshots.start();
-    env.transport().start(node.runtime.receiver());
-    return node;
+    return new RaftNode(options, provider().start(options, env, replicas, fatal));
   }
 
   /**
@@ -242,63 +198,11 @@ public final class RaftNode implements AutoCloseable {
     }
   }
 
-  /** Takes ownership of resources, to be closed after the node, the last opened first. */
-  void owns(Deque<AutoCloseable> opened) {
-    resources = opened;
-  }
-
-  static void closeAll(Deque<AutoCloseable> resources) {
-    while (!resources.isEmpty()) {
-      try {
-        resources.pop().close();
-      } catch (Exception e) {
-        log.warn("closing", e);
-      }
-    }
-  }
-
   /** Stops at once, without draining, and closes all files. */
   @Override
   public void close() {
-    if (closed.compareAndSet(false, true) && stop()) {
-      closeAll(resources);
+    if (closed.compareAndSet(false, true)) {
+      stop.run();
     }
-  }
-
-  /**
-   * Returns whether all threads have ended. While one may still use the files, the directory stays
-   * locked too.
-   */
-  private boolean stop() {
-    loop.stop();
-    applier.stop();
-    snapshots.stop();
-    boolean ended = loop.join(JOIN_MILLIS);
-    ended &= applier.join(JOIN_MILLIS);
-    ended &= snapshots.join(JOIN_MILLIS);
-    env.transport().close();
-    if (!ended) {
-      // A thread stuck in a system call may still use the files; they stay open until the process
-      // ends.
-      log.error("{}: a thread did not stop, its files stay open", options.name());
-      return false;
-    }
-    runtime.close();
-    files.close();
-    return true;
-  }
-
-  private static AgentRunner thread(String name, LongSupplier pass, FatalHandler fatal) {
-    return new AgentRunner(name, pass, e -> failed(fatal, name, e));
-  }
-
-  private static void failed(FatalHandler fatal, String thread, Throwable cause) {
-    log.error("{} failed", thread, cause);
-    boolean storage =
-        cause instanceof StorageFailure
-            || cause instanceof StateStorageException
-            || cause instanceof UncheckedIOException;
-    int exitCode = storage ? NodeLoop.STORAGE_FAILURE : NodeLoop.INTERNAL_ERROR;
-    fatal.fatal(exitCode, "thread " + thread + " failed: " + cause, cause);
   }
 }

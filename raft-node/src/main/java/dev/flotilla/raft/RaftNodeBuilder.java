@@ -1,28 +1,13 @@
 package dev.flotilla.raft;
 
-import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
-import dev.flotilla.proto.client.v1.ClusterLayout;
-import dev.flotilla.raft.apply.SavedStateMachine;
-import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.RaftOptions;
-import dev.flotilla.raft.env.DirectoryLock;
-import dev.flotilla.raft.env.NioDisk;
-import dev.flotilla.raft.env.NodeIdentityFile;
-import dev.flotilla.raft.env.RandomStreams;
-import dev.flotilla.raft.env.SystemClock;
-import dev.flotilla.raft.env.SystemStreams;
 import dev.flotilla.raft.fsm.SimpleStateMachine;
 import dev.flotilla.raft.log.WalOptions;
-import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
-import dev.flotilla.raft.transport.GrpcTransport;
-import dev.flotilla.raft.transport.NodeServer;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -35,13 +20,10 @@ import org.slf4j.LoggerFactory;
 public final class RaftNodeBuilder {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
 
-  private record Group(int id, Supplier<SimpleStateMachine> stateMachine) {}
-
   private final int node;
-  private final NodeAddress address;
   private final SortedMap<Integer, String> addresses;
   private final Path directory;
-  private final List<Group> groups = new ArrayList<>();
+  private final List<NodeProvider.SimpleGroup> groups = new ArrayList<>();
   private boolean bootstrap;
   private String clusterId = "raft";
   private RaftOptions raft = RaftOptions.DEFAULT;
@@ -54,7 +36,7 @@ public final class RaftNodeBuilder {
     if (own == null) {
       throw new IllegalArgumentException("no address for node " + node + " in " + addresses);
     }
-    this.address = NodeAddress.parse(own);
+    NodeAddress.parse(own); // refuses a malformed address before anything is opened
     this.node = node;
     this.addresses = new TreeMap<>(addresses);
     this.directory = directory;
@@ -62,7 +44,7 @@ public final class RaftNodeBuilder {
 
   /** Hosts a replica of a group whose first members are all nodes of the cluster. */
   public RaftNodeBuilder group(int id, Supplier<SimpleStateMachine> stateMachine) {
-    groups.add(new Group(id, stateMachine));
+    groups.add(new NodeProvider.SimpleGroup(id, stateMachine));
     return this;
   }
 
@@ -101,57 +83,17 @@ public final class RaftNodeBuilder {
    *     is taken
    */
   public RaftNode start() throws IOException {
-    Deque<AutoCloseable> resources = new ArrayDeque<>();
-    try {
-      resources.push(DirectoryLock.acquire(directory));
-      NioDisk disk = new NioDisk(directory);
-      RandomStreams random = new SystemStreams();
-      long incarnation =
-          NodeIdentityFile.openOrCreate(
-                  disk, clusterId, node, random.stream("identity"), NodeRecovery.DATA_FOLDERS)
-              .identity()
-              .incarnation();
-      Network network = new Network(1);
-      resources.push(network);
-      GrpcTransport transport = new GrpcTransport(node, incarnation, clusterId, network);
-      RaftNode started =
-          RaftNode.start(
-              new NodeOptions(
-                  node,
-                  "n" + node,
-                  clusterId,
-                  addresses,
-                  raft,
-                  WalOptions.DEFAULT,
-                  SnapshotExchange.Options.DEFAULT,
-                  NodeOptions.Limits.DEFAULT),
-              new NodeEnvironment(new SystemClock(), disk, transport, random),
-              groups.stream().map(group -> spec(group, disk)).toList(),
-              fatal);
-      resources.push(started);
-      resources.push(
-          NodeServer.start(
-              address,
-              () -> ClusterLayout.newBuilder().setClusterId(clusterId).build(),
-              transport,
-              started.handler(),
-              network,
-              false));
-      started.owns(resources);
-      return started;
-    } catch (IOException | RuntimeException e) {
-      RaftNode.closeAll(resources);
-      throw e;
-    }
-  }
-
-  private ReplicaSpec spec(Group group, NioDisk disk) {
-    return new ReplicaSpec(
-        group.id(),
-        "g" + group.id(),
-        Membership.ofVoters(addresses.keySet()),
-        bootstrap,
-        ReplicaSpec.DEFAULT_MAX_COMMAND_BYTES,
-        folder -> new SavedStateMachine(disk, folder, group.stateMachine().get()));
+    NodeOptions options =
+        new NodeOptions(
+            node,
+            "n" + node,
+            clusterId,
+            addresses,
+            raft,
+            WalOptions.DEFAULT,
+            SnapshotExchange.Options.DEFAULT,
+            NodeOptions.Limits.DEFAULT);
+    return new RaftNode(
+        options, RaftNode.provider().serve(options, directory, groups, bootstrap, fatal));
   }
 }

@@ -52,10 +52,11 @@
  * <p>This package, {@code fsm} and {@link dev.flotilla.raft.core.RaftOptions} are public: programs
  * that use them keep working in later releases. All other packages are internal.
  *
- * <p>Only {@code RaftNode} and its builder know the packages that make up a node. These build on
- * each other in this order, and on the other types of this package: {@code request} (a client
- * request and its one reply), {@code apply} (threads for state machines and snapshots), {@code
- * replica} (one group's replica), {@code node} (the loop over all replicas), {@code recovery}.
+ * <p>This package depends on none of the packages that make up a node. They build on it, and on
+ * each other in this order: {@code request} (a client request and its one reply), {@code apply}
+ * (threads for state machines and snapshots), {@code replica} (one group's replica), {@code node}
+ * (the loop over all replicas), {@code recovery}, {@code assembly} (threads and server). A jar that
+ * bundles this one must keep its {@code META-INF/services}, as for gRPC.
  */
 @NullMarked
 package dev.flotilla.raft;

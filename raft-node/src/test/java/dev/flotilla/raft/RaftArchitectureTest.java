@@ -50,20 +50,15 @@ final class RaftArchitectureTest {
               "dev.flotilla.raft.apply..",
               "dev.flotilla.raft.replica..",
               "dev.flotilla.raft.node..",
-              "dev.flotilla.raft.recovery..")
+              "dev.flotilla.raft.recovery..",
+              "dev.flotilla.raft.assembly..")
           .as("a node's parts");
 
-  /**
-   * RaftNode and its builder stand above all packages; the types it takes and gives are known to
-   * them.
-   */
   private static final SliceAssignment PACKAGES =
       new SliceAssignment() {
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass type) {
-          return type.getFullName().matches("dev\\.flotilla\\.raft\\.RaftNode(Builder)?(\\$.*)?")
-              ? SliceIdentifier.of("RaftNode")
-              : SliceIdentifier.of(type.getPackageName());
+          return SliceIdentifier.of(type.getPackageName());
         }
 
         @Override

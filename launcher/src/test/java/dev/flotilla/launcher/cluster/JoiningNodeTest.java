@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
@@ -114,7 +115,10 @@ class JoiningNodeTest {
   @Test
   void whatMakesNoSenseIsRefusedAndTheFileIsLeftAlone() throws Exception {
     String before = Files.readString(directory.configFile());
-    refused(joining("n10", "g7"), ExitCode.NOT_FOUND, "There is no group g7");
+    assertThatExceptionOfType(ServerException.class)
+        .isThrownBy(() -> enter(joining("n10", "g7")))
+        .withMessageContaining("There is no group g7")
+        .satisfies(e -> assertThat(CommandFailure.of(e).exitCode()).isEqualTo(ExitCode.NOT_FOUND));
     refused(joining("n2", "g1"), ExitCode.USAGE, "g1 began with n2");
     refused(joining("spare", "g1"), ExitCode.USAGE, "ends with its number");
     refused(joining("n0", "g1"), ExitCode.USAGE, "ends with its number");

@@ -13,9 +13,9 @@ import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.MemberChangeListener;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeEvents;
-import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.NodeProvider;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.Applier;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * RaftNode} adds the threads; a simulator calls the passes in any order. Only queues connect the
  * parts.
  */
-public final class NodeRuntime implements NodeHandler, AutoCloseable {
+public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeRuntime.class);
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
@@ -109,6 +109,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     return snapshots;
   }
 
+  @Override
   public NodeMetrics metrics() {
     return metrics;
   }
@@ -118,6 +119,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     return events.after(after);
   }
 
+  @Override
   public NodeEvents events() {
     return events;
   }
@@ -152,22 +154,22 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     return incarnation;
   }
 
-  /** The groups with data on this node, whether their replicas are open or not. */
+  @Override
   public SortedSet<Integer> storedGroups() {
     return new TreeSet<>(replicas.stored);
   }
 
-  /** See {@code RaftNode.openReplica}. */
+  @Override
   public CompletableFuture<Boolean> openReplica(ReplicaSpec spec) {
     return ask(done -> new LoopEvent.OpenRequested(spec, done));
   }
 
-  /** See {@code RaftNode.deleteReplica}. */
+  @Override
   public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
     return ask(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
   }
 
-  /** See {@code RaftNode.setRegisteredAddresses}. */
+  @Override
   public void setRegisteredAddresses(Map<Integer, String> addresses) {
     queue.add(new LoopEvent.AddressesChanged(Map.copyOf(addresses)));
   }
@@ -182,6 +184,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     return ask(answer -> new LoopEvent.StatusRequested(groups, false, answer));
   }
 
+  @Override
   public CompletableFuture<Integer> leaderOf(int group) {
     return ask(answer -> new LoopEvent.LeaderRequested(group, answer));
   }
@@ -197,6 +200,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     });
   }
 
+  @Override
   public CompletableFuture<Void> bootstrapRequested() {
     return bootstrapRequested;
   }
@@ -215,10 +219,7 @@ public final class NodeRuntime implements NodeHandler, AutoCloseable {
     }
   }
 
-  /**
-   * Starts an orderly shutdown. Completes when the node may be closed, at the latest after the
-   * timeout.
-   */
+  @Override
   public CompletableFuture<Void> drain(long timeoutMillis) {
     long deadlineNanos = env.clock().nanoTime() + timeoutMillis * NANOS_PER_MILLI;
     return ask(done -> new LoopEvent.DrainRequested(deadlineNanos, done));

@@ -1,0 +1,118 @@
+package dev.flotilla.raft.assembly;
+
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.raft.FatalHandler;
+import dev.flotilla.raft.NodeEnvironment;
+import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.NodeProvider;
+import dev.flotilla.raft.RaftNode;
+import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.apply.SavedStateMachine;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.env.DirectoryLock;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.env.NodeIdentityFile;
+import dev.flotilla.raft.env.RandomStreams;
+import dev.flotilla.raft.env.SystemClock;
+import dev.flotilla.raft.env.SystemStreams;
+import dev.flotilla.raft.recovery.NodeRecovery;
+import dev.flotilla.raft.transport.GrpcTransport;
+import dev.flotilla.raft.transport.NodeServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The one {@link NodeProvider}. */
+public final class NodeAssembly implements NodeProvider {
+  private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
+
+  @Override
+  public Running start(
+      NodeOptions options, NodeEnvironment env, List<ReplicaSpec> replicas, FatalHandler fatal)
+      throws IOException {
+    NodeThreads threads = NodeThreads.start(options, env, replicas, fatal);
+    return new Running(threads.runtime, threads::stop);
+  }
+
+  @Override
+  public Running serve(
+      NodeOptions options,
+      Path directory,
+      List<SimpleGroup> groups,
+      boolean bootstrap,
+      FatalHandler fatal)
+      throws IOException {
+    String clusterId = options.clusterId();
+    Deque<AutoCloseable> resources = new ArrayDeque<>();
+    NodeThreads threads = null;
+    try {
+      resources.push(DirectoryLock.acquire(directory));
+      NioDisk disk = new NioDisk(directory);
+      RandomStreams random = new SystemStreams();
+      long incarnation =
+          NodeIdentityFile.openOrCreate(
+                  disk,
+                  clusterId,
+                  options.node(),
+                  random.stream("identity"),
+                  NodeRecovery.DATA_FOLDERS)
+              .identity()
+              .incarnation();
+      Network network = new Network(1);
+      resources.push(network);
+      GrpcTransport transport = new GrpcTransport(options.node(), incarnation, clusterId, network);
+      Membership founders = Membership.ofVoters(options.addresses().keySet());
+      threads =
+          NodeThreads.start(
+              options,
+              new NodeEnvironment(new SystemClock(), disk, transport, random),
+              groups.stream().map(group -> spec(group, founders, bootstrap, disk)).toList(),
+              fatal);
+      resources.push(
+          NodeServer.start(
+              NodeAddress.parse(options.addressOf(options.node(), "")),
+              () -> ClusterLayout.newBuilder().setClusterId(clusterId).build(),
+              transport,
+              threads.runtime,
+              network,
+              false));
+      NodeThreads started = threads;
+      return new Running(started.runtime, () -> stop(started, resources));
+    } catch (IOException | RuntimeException e) {
+      stop(threads, resources);
+      throw e;
+    }
+  }
+
+  private static ReplicaSpec spec(
+      SimpleGroup group, Membership founders, boolean bootstrap, NioDisk disk) {
+    return new ReplicaSpec(
+        group.id(),
+        "g" + group.id(),
+        founders,
+        bootstrap,
+        ReplicaSpec.DEFAULT_MAX_COMMAND_BYTES,
+        folder -> new SavedStateMachine(disk, folder, group.stateMachine().get()));
+  }
+
+  /** While a thread may still use the files, the directory stays locked. */
+  private static void stop(@Nullable NodeThreads threads, Deque<AutoCloseable> resources) {
+    if (threads != null && !threads.stop()) {
+      return;
+    }
+    while (!resources.isEmpty()) {
+      try {
+        resources.pop().close();
+      } catch (Exception e) {
+        log.warn("closing", e);
+      }
+    }
+  }
+}

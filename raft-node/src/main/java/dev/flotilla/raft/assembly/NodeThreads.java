@@ -1,0 +1,121 @@
+package dev.flotilla.raft.assembly;
+
+import dev.flotilla.raft.FatalHandler;
+import dev.flotilla.raft.NodeEnvironment;
+import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.RaftNode;
+import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.fsm.StateStorageException;
+import dev.flotilla.raft.node.AgentRunner;
+import dev.flotilla.raft.node.FileThread;
+import dev.flotilla.raft.node.NodeLoop;
+import dev.flotilla.raft.node.NodeRuntime;
+import dev.flotilla.raft.recovery.NodeRecovery;
+import dev.flotilla.raft.replica.StorageFailure;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The threads that run the passes of one node. */
+final class NodeThreads {
+  private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
+
+  /** Time for each thread to finish its pass when the node stops. */
+  private static final long JOIN_MILLIS = 5_000;
+
+  final NodeRuntime runtime;
+  private final NodeOptions options;
+  private final NodeEnvironment env;
+  private final FileThread files;
+  private final AgentRunner loop;
+  private final AgentRunner applier;
+  private final AgentRunner snapshots;
+
+  private NodeThreads(
+      NodeOptions options,
+      NodeEnvironment env,
+      NodeRuntime runtime,
+      FileThread files,
+      FatalHandler fatal) {
+    this.options = options;
+    this.env = env;
+    this.runtime = runtime;
+    this.files = files;
+    String name = options.name();
+    this.loop = thread(name + "-loop", runtime.loop()::pass, fatal);
+    this.applier = thread(name + "-applier", runtime.applier()::pass, fatal);
+    this.snapshots = thread(name + "-snapshot", runtime.snapshots()::pass, fatal);
+    runtime.loop().onEvents(loop::wake);
+    runtime.applier().onWork(applier::wake);
+    runtime.snapshots().onWork(snapshots::wake);
+  }
+
+  /** Recovers and starts the node and its transport. */
+  static NodeThreads start(
+      NodeOptions options, NodeEnvironment env, List<ReplicaSpec> replicas, FatalHandler fatal)
+      throws IOException {
+    AtomicBoolean reported = new AtomicBoolean();
+    FatalHandler once =
+        (exitCode, reason, cause) -> {
+          if (reported.compareAndSet(false, true)) {
+            fatal.fatal(exitCode, reason, cause);
+          }
+        };
+    String filesName = options.name() + "-files";
+    FileThread files = new FileThread(filesName, e -> failed(once, filesName, e));
+    NodeThreads node;
+    try {
+      NodeRuntime runtime = NodeRecovery.recover(options, env, replicas, once, files);
+      node = new NodeThreads(options, env, runtime, files, once);
+    } catch (IOException | RuntimeException e) {
+      files.close();
+      throw e;
+    }
+    node.loop.start();
+    node.applier.start();
+    node.snapshots.start();
+    env.transport().start(node.runtime.receiver());
+    return node;
+  }
+
+  /**
+   * Returns whether all threads have ended. While one may still use the files, the directory stays
+   * locked too.
+   */
+  boolean stop() {
+    loop.stop();
+    applier.stop();
+    snapshots.stop();
+    boolean ended = loop.join(JOIN_MILLIS);
+    ended &= applier.join(JOIN_MILLIS);
+    ended &= snapshots.join(JOIN_MILLIS);
+    env.transport().close();
+    if (!ended) {
+      // A thread stuck in a system call may still use the files; they stay open until the process
+      // ends.
+      log.error("{}: a thread did not stop, its files stay open", options.name());
+      return false;
+    }
+    runtime.close();
+    files.close();
+    return true;
+  }
+
+  private static AgentRunner thread(String name, LongSupplier pass, FatalHandler fatal) {
+    return new AgentRunner(name, pass, e -> failed(fatal, name, e));
+  }
+
+  private static void failed(FatalHandler fatal, String thread, Throwable cause) {
+    log.error("{} failed", thread, cause);
+    boolean storage =
+        cause instanceof StorageFailure
+            || cause instanceof StateStorageException
+            || cause instanceof UncheckedIOException;
+    int exitCode = storage ? NodeLoop.STORAGE_FAILURE : NodeLoop.INTERNAL_ERROR;
+    fatal.fatal(exitCode, "thread " + thread + " failed: " + cause, cause);
+  }
+}
