@@ -7,8 +7,8 @@ import dev.flotilla.kv.state.Session;
 import dev.flotilla.kv.state.StateDigest;
 import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Recomputes the incrementally updated hash and counts from all records. For tests and the
@@ -36,7 +36,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
 
   private static final class Sums {
     /** Entries of the expiry index that wait for the end of a move. They count on neither side. */
-    private final Set<ByteBuffer> deferred = new HashSet<>();
+    private final Set<ByteBuffer> deferred = new TreeSet<>();
 
     private long digest;
     private long keys;

@@ -5,19 +5,24 @@ import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.control.ControlPlane;
 import dev.flotilla.simulation.workload.Workload;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Checks that the cluster has converged after all faults ended. */
-record ConvergenceCheck(World world, Workload workload) {
+record ConvergenceCheck(World world, Workload workload, @Nullable ControlPlane control) {
   /** What keeps the cluster from having converged; empty once it has. */
   List<String> missing() {
     List<String> missing = new ArrayList<>();
     if (!workload.isIdle()) {
       missing.add("operations are still under way");
+    }
+    if (control != null) {
+      missing.addAll(control.missing());
     }
     world.groups().forEach(group -> check(group, missing));
     return missing;

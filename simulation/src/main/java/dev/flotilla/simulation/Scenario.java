@@ -11,7 +11,7 @@ import java.util.List;
  * fewer faults or clients is valid too, which allows shrinking.
  *
  * @param seed the source of all randomness in the run
- * @param store the state machine type of all groups
+ * @param store the state machine type of the groups
  * @param chaosMillis when all faults end; injection starts at one second
  */
 public record Scenario(
@@ -26,22 +26,24 @@ public record Scenario(
   /** The state machines that a group may have. */
   public enum Store {
     KV,
-    MVCC
+    MVCC,
+    /** Groups of both kinds, with {@code meta} and the control plane. */
+    BOTH
   }
 
   public Scenario {
     faults = List.copyOf(faults);
   }
 
-  Scenario withFaults(List<Fault> others) {
+  public Scenario withFaults(List<Fault> others) {
     return new Scenario(seed, store, cluster, links, workload, others, chaosMillis);
   }
 
-  Scenario withWorkload(WorkloadPlan other) {
+  public Scenario withWorkload(WorkloadPlan other) {
     return new Scenario(seed, store, cluster, links, other, faults, chaosMillis);
   }
 
-  Scenario withLinks(LinkConditions other) {
+  public Scenario withLinks(LinkConditions other) {
     return new Scenario(seed, store, cluster, other, workload, faults, chaosMillis);
   }
 }

@@ -25,11 +25,14 @@ import java.util.TreeSet;
  */
 public final class Scenarios {
   private static final long MILLIS = 1_000_000L;
-  private static final int FIRST_FAULT_MILLIS = 1_000;
+  static final int FIRST_FAULT_MILLIS = 1_000;
 
   private Scenarios() {}
 
   public static Scenario draw(long seed, Profile profile) {
+    if (profile.store == Store.BOTH) {
+      return ElasticScenarios.draw(seed, profile);
+    }
     SplittableRandom random = new SplittableRandom(seed);
     Topology topology = topology(random.split());
     LinkConditions links = links(random.split(), profile);
@@ -71,7 +74,7 @@ public final class Scenarios {
     return new Topology(nodes, hosted, 1 + random.nextInt(2));
   }
 
-  private static RaftOptions raft(SplittableRandom random) {
+  static RaftOptions raft(SplittableRandom random) {
     RaftOptions defaults = RaftOptions.DEFAULT;
     return new RaftOptions(
         defaults.heartbeatNanos(),
@@ -103,7 +106,7 @@ public final class Scenarios {
         random.nextInt(3) * (8 << 10));
   }
 
-  private static LinkConditions links(SplittableRandom random, Profile profile) {
+  static LinkConditions links(SplittableRandom random, Profile profile) {
     if (!profile.badLinks) {
       return LinkConditions.CALM;
     }
@@ -141,10 +144,19 @@ public final class Scenarios {
   public enum Profile {
     SWARM(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
     CALM(Store.KV, EnumSet.noneOf(Fault.Kind.class), false),
-    MVCC(Store.MVCC, EnumSet.allOf(Fault.Kind.class), true);
+    MVCC(Store.MVCC, EnumSet.allOf(Fault.Kind.class), true),
+
+    /**
+     * Members change by draining a node, and clocks by a skew that ends: groups whose times are far
+     * apart never move slots.
+     */
+    ELASTIC(
+        Store.BOTH,
+        EnumSet.complementOf(EnumSet.of(Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP)),
+        true);
 
     private final Store store;
-    private final Set<Fault.Kind> faults;
+    final Set<Fault.Kind> faults;
     private final boolean badLinks;
 
     Profile(Store store, Set<Fault.Kind> faults, boolean badLinks) {

@@ -12,6 +12,8 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.DeterministicRandom;
 import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.HostReplicas;
+import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
 import dev.flotilla.slot.SlotRange;
 import java.util.concurrent.Executor;
@@ -23,6 +25,20 @@ final class SimulatedStateMachines implements World.MachineFactory {
   /** Small, so that records are often evicted and read from the engine again. */
   private static final int MIN_CACHE_BYTES = 8 << 10;
 
+  /** Keeps few revisions, so that followers of the layout often have to read it anew. */
+  private static final MvccSettings META_SETTINGS =
+      new MvccSettings(
+          HostReplicas.MAX_META_COMMAND_BYTES,
+          128,
+          1_000,
+          1 << 20,
+          1,
+          100,
+          64,
+          HOUR_MILLIS,
+          7 * 24 * HOUR_MILLIS,
+          8);
+
   private final Scenario scenario;
   private final DeterministicRandom random;
 
@@ -33,15 +49,13 @@ final class SimulatedStateMachines implements World.MachineFactory {
 
   @Override
   public StateMachine open(Host host, int group, String directory) {
-    return switch (scenario.store()) {
-      case KV ->
-          new KvStateMachine(
-              engine(host, directory, KvStateMachine.SCANNED_PREFIX), kvOptions(group));
-      case MVCC ->
-          new MvccStateMachine(
-              engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
-              mvccSettings(scenario.workload()));
-    };
+    if (scenario.store() == Scenario.Store.MVCC || host.world().isKeyspace(group)) {
+      return new MvccStateMachine(
+          engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
+          group == Topology.META ? META_SETTINGS : mvccSettings(scenario.workload()));
+    }
+    return new KvStateMachine(
+        engine(host, directory, KvStateMachine.SCANNED_PREFIX), kvOptions(group));
   }
 
   private KvEngine engine(Host host, String directory, int scannedPrefix) {
@@ -91,7 +105,11 @@ final class SimulatedStateMachines implements World.MachineFactory {
         scenario.cluster().topology().slots().ranges(group).stream()
             .map(range -> new SlotRange(range.from(), range.to()))
             .toList(),
-        new KvSettings(
-            256, 4 << 10, scenario.workload().sessionWindow(), HOUR_MILLIS, 7 * 24 * HOUR_MILLIS));
+        kvSettings());
+  }
+
+  KvSettings kvSettings() {
+    return new KvSettings(
+        256, 4 << 10, scenario.workload().sessionWindow(), HOUR_MILLIS, 7 * 24 * HOUR_MILLIS);
   }
 }

@@ -2,7 +2,11 @@ package dev.flotilla.simulation;
 
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.control.ControlPlane;
+import dev.flotilla.simulation.faults.ControlFaults;
 import dev.flotilla.simulation.faults.Nemesis;
+import dev.flotilla.simulation.workload.ElasticWorkload;
 import dev.flotilla.simulation.workload.KvWorkload;
 import dev.flotilla.simulation.workload.MvccWorkload;
 import dev.flotilla.simulation.workload.Workload;
@@ -11,11 +15,14 @@ import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Timeline;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run. Faults are injected until a given time. After that the cluster must converge within a
  * time limit: one leader for each group, every operation answered, followers caught up with equal
- * states, terms constant. At the end the history is checked.
+ * states, terms constant, and the cluster as its operator wants it. At the end the history is
+ * checked.
  */
 public final class Simulation {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -26,6 +33,9 @@ public final class Simulation {
 
   /** Time limit for convergence after all faults ended. */
   private static final long RECOVERY_NANOS = 30_000 * NANOS_PER_MILLI;
+
+  /** The same for a cluster with a control plane, which may still have all slots to move. */
+  private static final long RESHARDING_NANOS = 90_000 * NANOS_PER_MILLI;
 
   /** Several election timeouts, in which no term may grow. */
   private static final long STABLE_TERMS_NANOS = 4_000 * NANOS_PER_MILLI;
@@ -41,25 +51,41 @@ public final class Simulation {
 
   private final Scenario scenario;
   private final World world;
+  private final MetaChecker meta;
   private final ConvergenceCheck convergence;
   private final Workload workload;
   private final Nemesis nemesis;
+  private final @Nullable ControlPlane control;
 
   private Simulation(Scenario scenario) {
     this.scenario = scenario;
+    SimulatedStateMachines machines = new SimulatedStateMachines(scenario);
     this.world =
         new World(
             scenario.seed(),
             scenario.cluster(),
-            new SimulatedStateMachines(scenario),
-            observed -> new InvariantChecker(observed, this::checker));
+            machines,
+            observed -> new InvariantChecker(observed, this::checker, this::isRemoved));
+    this.meta = new MetaChecker(world.marks());
     this.workload =
         switch (scenario.store()) {
-          case KV -> new KvWorkload(world, scenario.workload());
-          case MVCC -> new MvccWorkload(world, scenario.workload());
+          case KV -> new KvWorkload(world, scenario.workload(), meta);
+          case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
+          case BOTH -> new ElasticWorkload(world, scenario.workload(), meta);
         };
-    this.nemesis = new Nemesis(world, scenario.links(), workload::burst);
-    this.convergence = new ConvergenceCheck(world, workload);
+    ControlFaults controlFaults = null;
+    if (workload instanceof ElasticWorkload elastic) {
+      this.control = new ControlPlane(world, meta, machines.kvSettings().toProto());
+      controlFaults = new ControlFaults(world, control, elastic::saturate);
+    } else {
+      this.control = null;
+    }
+    this.nemesis = new Nemesis(world, scenario.links(), workload::burst, controlFaults);
+    this.convergence = new ConvergenceCheck(world, workload, control);
+  }
+
+  private boolean isRemoved(int group) {
+    return meta.isRemoved(group);
   }
 
   private CommandChecker checker(int group) {
@@ -115,7 +141,7 @@ public final class Simulation {
     runUntil(healed + LOAD_AFTER_FAULTS_NANOS);
     workload.stop();
     while (world.violation() == null && !convergence.missing().isEmpty()) {
-      if (time.nowNanos() > healed + RECOVERY_NANOS) {
+      if (time.nowNanos() > healed + (control == null ? RECOVERY_NANOS : RESHARDING_NANOS)) {
         throw new Violation(
             "everything recovers in time", String.join("; ", convergence.missing()));
       }
@@ -139,6 +165,9 @@ public final class Simulation {
         runUntil(time.nowNanos() + POLL_NANOS / 10);
       }
       convergence.checkEqualStates();
+      if (control != null) {
+        control.checkTrimmed();
+      }
     }
   }
 

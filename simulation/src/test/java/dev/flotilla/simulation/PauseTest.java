@@ -3,7 +3,10 @@ package dev.flotilla.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.simulation.check.InvariantChecker;
+import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KvCommandChecker;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.SlotOwnership;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.World;
@@ -12,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 final class PauseTest {
   private final Scenario scenario = Scenarios.draw(1, Scenarios.Profile.CALM);
-  private final KvCommandChecker.SlotOwners owners = new KvCommandChecker.SlotOwners();
+  private final SlotOwnership owners = new SlotOwnership(new Marks(), new MetaChecker(new Marks()));
   private final World world =
       new World(
           scenario.seed(),
@@ -20,7 +23,9 @@ final class PauseTest {
           new SimulatedStateMachines(scenario),
           observed ->
               new InvariantChecker(
-                  observed, group -> new KvCommandChecker(group, new Marks(), owners)));
+                  observed,
+                  group -> new KvCommandChecker(group, new Marks(), owners, new KeyHistory()),
+                  _ -> false));
   private final Host host = world.host(1);
 
   @Test

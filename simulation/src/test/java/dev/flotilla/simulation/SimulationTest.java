@@ -39,7 +39,10 @@ class SimulationTest {
   @Test
   void everythingHoldsAndEverythingHappensOverManySeeds() {
     Marks marks = run(Profile.SWARM, SEEDS);
-    requireMarks(marks, EnumSet.complementOf(RARE).stream().filter(mark -> !mark.isOfMvcc()));
+    requireMarks(
+        marks,
+        EnumSet.complementOf(RARE).stream()
+            .filter(mark -> !mark.isOfMvcc() && !mark.isOfControlPlane()));
   }
 
   @Test
@@ -56,7 +59,7 @@ class SimulationTest {
     }
   }
 
-  private static Marks run(Profile profile, int seeds) {
+  static Marks run(Profile profile, int seeds) {
     long started = System.nanoTime();
     List<RunResult> results =
         LongStream.range(FIRST_SEED, FIRST_SEED + seeds)
@@ -122,7 +125,7 @@ class SimulationTest {
         .endsWith("--profile CALM --seeds 1 --from 1 --without KILL,PAUSE");
   }
 
-  private static String report(RunResult result, Profile profile, Fault.Kind... without) {
+  static String report(RunResult result, Profile profile, Fault.Kind... without) {
     StringWriter text = new StringWriter();
     new FailureReport(result, profile, Set.of(without)).print(new PrintWriter(text));
     return text.toString();

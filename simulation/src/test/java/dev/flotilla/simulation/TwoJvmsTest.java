@@ -19,9 +19,10 @@ class TwoJvmsTest {
   private static final int SEEDS = Math.max(2, SimulationTest.SEEDS / 50);
 
   @ParameterizedTest
-  @EnumSource(names = {"SWARM", "MVCC"})
+  @EnumSource(names = {"SWARM", "MVCC", "ELASTIC"})
   void theSameSeedsGiveTheSameTracesInAFreshJvm(Profile profile)
       throws IOException, InterruptedException {
+    int seeds = profile == Profile.ELASTIC ? 2 : SEEDS;
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -39,11 +40,11 @@ class TwoJvmsTest {
                 "--from",
                 Long.toString(FIRST),
                 "--seeds",
-                Integer.toString(SEEDS))
+                Integer.toString(seeds))
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
     List<String> here =
-        LongStream.range(FIRST, FIRST + SEEDS)
+        LongStream.range(FIRST, FIRST + seeds)
             .mapToObj(seed ->
                 "seed %d trace %016x".formatted(seed, Simulation.run(seed, profile).traceHash()))
             .toList();

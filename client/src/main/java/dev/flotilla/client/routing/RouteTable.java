@@ -7,10 +7,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -33,7 +31,7 @@ final class RouteTable implements LiveLayout {
 
   // Guarded by this.
   private final Map<Integer, String> configuredAddresses = new HashMap<>();
-  private final Set<Consumer<Layout>> listeners = new LinkedHashSet<>();
+  private final List<Consumer<Layout>> listeners = new ArrayList<>();
 
   /**
    * @param first its addresses take precedence over those that the cluster reports later

@@ -171,7 +171,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   @Override
   public void setRegisteredAddresses(Map<Integer, String> addresses) {
-    queue.add(new LoopEvent.AddressesChanged(Map.copyOf(addresses)));
+    queue.add(new LoopEvent.AddressesChanged(new TreeMap<>(addresses)));
   }
 
   @Override

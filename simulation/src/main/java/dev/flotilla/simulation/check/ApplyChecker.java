@@ -48,8 +48,8 @@ final class ApplyChecker {
     }
   }
 
-  void queried(int node, byte[] result) {
-    commands.queried(node, result);
+  void queried(int node, long index, byte[] query, byte[] result) {
+    commands.queried(node, index, query, result);
   }
 
   /** Checks the state that a replica has reached, by applying entries or by a snapshot. */

@@ -79,9 +79,25 @@ record CheckedStateMachine(
     byte[] result = machine.query(query, groupMillis);
     world.check(() -> {
       checkTime(groupMillis);
-      checker.queried(node, result);
+      checker.queried(node, machine.applied().index(), query, result);
     });
     return result;
+  }
+
+  @Override
+  public byte[] queryOwn(byte[] query, long groupMillis) {
+    world.check(() -> checkTime(groupMillis));
+    return machine.queryOwn(query, groupMillis);
+  }
+
+  @Override
+  public Optional<String> outOfService() {
+    return machine.outOfService();
+  }
+
+  @Override
+  public Size size() {
+    return machine.size();
   }
 
   @Override

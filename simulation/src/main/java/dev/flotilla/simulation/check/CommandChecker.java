@@ -9,6 +9,6 @@ public interface CommandChecker {
   /** Called once for each entry, in order, when the first replica has applied it. */
   void applied(CommittedEntry entry, List<byte[]> results);
 
-  /** Called for each answer to a query. */
-  void queried(int node, byte[] result);
+  /** Called for each answer to a client's query, which the replica gave at a log index. */
+  void queried(int node, long index, byte[] query, byte[] result);
 }

@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 
 /** Checks the invariants after every event. */
 public final class InvariantChecker implements RunObserver {
@@ -54,6 +55,7 @@ public final class InvariantChecker implements RunObserver {
   private final World world;
   private final ClusterPlan plan;
   private final IntFunction<CommandChecker> commands;
+  private final IntPredicate removed;
   private final Marks marks;
   private final Map<Integer, GroupLogs> logs = new TreeMap<>();
   private final ChainChecker chains = new ChainChecker();
@@ -70,8 +72,10 @@ public final class InvariantChecker implements RunObserver {
 
   /**
    * @param commands finds the command checker of a group; first called when a node starts
+   * @param removed whether {@code meta} has removed a group
    */
-  public InvariantChecker(World world, IntFunction<CommandChecker> commands) {
+  public InvariantChecker(World world, IntFunction<CommandChecker> commands, IntPredicate removed) {
+    this.removed = removed;
     this.world = world;
     this.plan = world.plan();
     this.commands = commands;
@@ -95,21 +99,40 @@ public final class InvariantChecker implements RunObserver {
     marks.hitIf(host.startCount() > 1, Mark.NODE_RESTARTED);
     for (int group : host.groups()) {
       ReplicaView view = host.view(group);
-      if (view == null) {
-        continue;
+      if (view != null) {
+        opened(host, group, view);
       }
-      ReplicaChecks replica = replica(host.id(), group);
-      if (!host.isDamaged()) {
-        replica.checkIdentity(view.status());
-      }
-      replica.durability.check(view, logs(group)::isCommitted);
-      StateMachine machine = host.stateMachine(group);
-      marks.hitIf(
-          machine != null && machine.applied().index() < view.status().lastIndex(),
-          Mark.STATE_BEHIND_LOG_AT_START);
-      marks.hitIf(view.status().lastIndex() < replica.sentUpTo, Mark.UNSYNCED_ENTRIES_LOST);
-      replica.sentUpTo = 0;
-      logs(group).check(host.id(), view, index -> {});
+    }
+  }
+
+  private void opened(Host host, int group, ReplicaView view) {
+    ReplicaChecks replica = replica(host.id(), group);
+    replica.open = true;
+    if (!host.isDamaged()) {
+      replica.checkIdentity(view.status());
+    }
+    replica.durability.check(view, logs(group)::isCommitted);
+    StateMachine machine = host.stateMachine(group);
+    marks.hitIf(
+        machine != null && machine.applied().index() < view.status().lastIndex(),
+        Mark.STATE_BEHIND_LOG_AT_START);
+    marks.hitIf(view.status().lastIndex() < replica.sentUpTo, Mark.UNSYNCED_ENTRIES_LOST);
+    replica.sentUpTo = 0;
+    logs(group).check(host.id(), view, index -> {});
+  }
+
+  @Override
+  public void deleting(Host host, int group) {
+    replica(host.id(), group).deleted = true;
+    CoreStatus status = host.status(group);
+    Membership membership = logs(group).newestMembership();
+    if (!removed.test(group)
+        && status != null
+        && membership.voters().contains(host.id())
+        && membership.incarnationOf(host.id()) == status.incarnation()) {
+      throw new Violation(
+          "no voter is deleted",
+          "n%d deletes its replica of g%d: %s".formatted(host.id(), group, membership));
     }
   }
 
@@ -117,6 +140,7 @@ public final class InvariantChecker implements RunObserver {
   public void ended(Host host, String how) {
     for (int group : host.groups()) {
       logs(group).forget(host.id());
+      replica(host.id(), group).open = false;
     }
     marks.hitIf(
         how.startsWith("could not start") && host.isDamaged(), Mark.DAMAGE_REFUSED_AT_START);
@@ -146,13 +170,19 @@ public final class InvariantChecker implements RunObserver {
     world.trace().event(host.id(), thread, 0, 0, 0);
     for (int group : host.groups()) {
       ReplicaView view = host.view(group);
+      ReplicaChecks replica = replica(host.id(), group);
       if (view != null) {
+        if (!replica.open) {
+          opened(host, group, view);
+        }
         check(host, group, view);
         if (thread.equals(Host.LOOP)) {
-          ReplicaChecks replica = replica(host.id(), group);
           replica.contact.check(view.status());
           replica.rounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
         }
+      } else if (replica.open) {
+        replica.closed();
+        logs(group).forget(host.id());
       }
     }
     if (host.isDamaged() && hasRejoined(host)) {
@@ -298,7 +328,7 @@ public final class InvariantChecker implements RunObserver {
           checkSnapshotOf(host, group, view.status().base());
         }
       }
-      case PRE_VOTE_REQUEST, HEARTBEAT_REPLY, BODY_NOT_SET -> {}
+      case PRE_VOTE_REQUEST, HEARTBEAT_REPLY, LOG_DIFFERS, BODY_NOT_SET -> {}
     }
   }
 
@@ -455,8 +485,8 @@ public final class InvariantChecker implements RunObserver {
     int holders = 0;
     for (int node : voters) {
       Host host = world.host(node);
-      if (host.isDamaged()) {
-        holders++; // it may have had the entry before the damage
+      if (host.isDamaged() || replica(node, group).deleted) {
+        holders++; // it may have had the entry before the damage or the deletion
         continue;
       }
       try (DurableImage image = new DurableImage(host, plan.wal())) {

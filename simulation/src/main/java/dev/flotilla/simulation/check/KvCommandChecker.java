@@ -4,66 +4,42 @@ import static dev.flotilla.simulation.world.Protobufs.oneLine;
 import static dev.flotilla.simulation.world.Protobufs.parse;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.KeyInfo;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
-import dev.flotilla.proto.kv.v1.SlotRange;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.simulation.check.KeyHistory.Caller;
+import dev.flotilla.simulation.check.KeyHistory.Effect;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Checks commands of the sharded store. In a slot, each (client, seq) belongs to one command, which
- * takes effect at most once and always gets the same answer.
+ * takes effect at most once and always gets the same answer, in whichever group the slot is.
  */
 public final class KvCommandChecker implements CommandChecker {
-  private record Caller(int slot, long high, long low, long seq) {}
-
-  private record Effect(long index, Command command, CommandResult result) {}
-
   private final int group;
   private final Marks marks;
-  private final SlotOwners owners;
-  private final Map<Caller, Effect> effects = new HashMap<>();
+  private final SlotOwnership owners;
+  private final KeyHistory history;
+  private long clockMillis;
 
   /** The events that watchers must see, excluding expirations. */
   private final List<Event> changes = new ArrayList<>();
 
-  /** The owner of each slot, by epoch; shared by all groups of a run. */
-  public static final class SlotOwners {
-    private final TreeMap<Long, Map<Integer, BitSet>> byEpoch = new TreeMap<>();
-
-    void assigned(int group, AssignSlots assign) {
-      Map<Integer, BitSet> epoch =
-          byEpoch.computeIfAbsent(assign.getEpoch(), key -> new TreeMap<>());
-      BitSet slots = new BitSet();
-      for (SlotRange range : assign.getRangesList()) {
-        slots.set(range.getFrom(), range.getTo());
-      }
-      epoch.put(group, slots);
-      epoch.forEach((other, others) -> {
-        if (other != group && slots.intersects(others)) {
-          throw new Violation(
-              "one owner per slot and epoch",
-              "g%d and g%d share slots in epoch %d".formatted(group, other, assign.getEpoch()));
-        }
-      });
-    }
-  }
-
-  public KvCommandChecker(int group, Marks marks, SlotOwners owners) {
+  public KvCommandChecker(int group, Marks marks, SlotOwnership owners, KeyHistory history) {
+    this.history = history;
     this.group = group;
     this.marks = marks;
     this.owners = owners;
@@ -71,11 +47,19 @@ public final class KvCommandChecker implements CommandChecker {
 
   @Override
   public void applied(CommittedEntry entry, List<byte[]> results) {
+    clockMillis = Math.max(clockMillis, entry.stampMillis());
     for (int i = 0; i < results.size(); i++) {
-      checkCommand(
-          entry.index(),
-          parse(Command.parser(), entry.commands().get(i)),
-          parse(CommandResult.parser(), results.get(i)));
+      byte[] bytes = entry.commands().get(i);
+      Command command = parse(Command.parser(), bytes);
+      if (!entry.fromClients() && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
+        owners.stepped(
+            group,
+            entry.index(),
+            parse(MoveCommand.parser(), bytes),
+            parse(MoveResult.parser(), results.get(i)));
+      } else {
+        checkCommand(entry.index(), command, parse(CommandResult.parser(), results.get(i)));
+      }
     }
   }
 
@@ -83,7 +67,7 @@ public final class KvCommandChecker implements CommandChecker {
     switch (command.getOpCase()) {
       case ASSIGN_SLOTS -> {
         if (result.getStatus() == Status.STATUS_OK) {
-          owners.assigned(group, command.getAssignSlots());
+          owners.assigned(group, index, command.getAssignSlots());
         }
       }
       case PUT -> checkAppliedOnce(index, command.getPut().getKey(), command, result);
@@ -96,19 +80,17 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   private void checkAppliedOnce(long index, ByteString key, Command command, CommandResult result) {
+    int slot = Slots.of(key.toByteArray());
+    owners.answered(group, index, slot, result.getStatus());
     boolean decided =
         result.getStatus() == Status.STATUS_OK
             || result.getStatus() == Status.STATUS_CONDITION_FAILED
             || result.getStatus() == Status.STATUS_OUT_OF_BOUNDS;
     marks.hitIf(result.getStatus() == Status.STATUS_SESSION_EXPIRED, Mark.SESSION_EXPIRED);
     Caller caller =
-        new Caller(
-            Slots.of(key.toByteArray()),
-            command.getClientIdHigh(),
-            command.getClientIdLow(),
-            command.getSeq());
+        new Caller(slot, command.getClientIdHigh(), command.getClientIdLow(), command.getSeq());
     Command content = command.toBuilder().clearAckedBelow().build();
-    Effect first = effects.get(caller);
+    Effect first = history.effects.get(caller);
     marks.hitIf(
         first != null
             && result.getStatus() == Status.STATUS_INVALID
@@ -118,8 +100,12 @@ public final class KvCommandChecker implements CommandChecker {
       return;
     }
     if (first == null) {
-      effects.put(caller, new Effect(index, content, result));
+      history.effects.put(caller, new Effect(group, index, content, result));
+      owners.used(slot, clockMillis);
       if (result.getStatus() == Status.STATUS_OK) {
+        if (command.hasPut() || command.hasAdd()) {
+          owners.written(group, slot, result.getRevision());
+        }
         changed(index, key, command, result);
       }
       return;
@@ -132,6 +118,7 @@ public final class KvCommandChecker implements CommandChecker {
                   group, caller, oneLine(first.command()), first.index(), oneLine(content), index));
     }
     marks.hit(Mark.ANSWERED_FROM_SESSION);
+    marks.hitIf(first.group() != group, Mark.RETRY_ANSWERED_BY_NEW_OWNER);
     if (!first.result().equals(result)) {
       throw new Violation(
           "each (client, seq) takes effect once",
@@ -143,15 +130,19 @@ public final class KvCommandChecker implements CommandChecker {
 
   private void changed(long index, ByteString key, Command command, CommandResult result) {
     KeyValue.Builder kv = KeyValue.newBuilder().setKey(key).setModRevision(index);
-    switch (command.getOpCase()) {
-      case PUT -> changes.add(put(kv.setValue(command.getPut().getValue())));
-      case ADD -> changes.add(put(kv.setValue(ByteString.copyFromUtf8("" + result.getNumber()))));
-      case DELETE -> {
-        if (result.getExisted()) {
-          changes.add(Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build());
-        }
-      }
-      default -> {}
+    Event event =
+        switch (command.getOpCase()) {
+          case PUT -> put(kv.setValue(command.getPut().getValue()));
+          case ADD -> put(kv.setValue(ByteString.copyFromUtf8("" + result.getNumber())));
+          case DELETE ->
+              result.getExisted()
+                  ? Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build()
+                  : null;
+          default -> null;
+        };
+    if (event != null) {
+      changes.add(event);
+      history.add(group, event, command.hasPut());
     }
   }
 
@@ -173,10 +164,35 @@ public final class KvCommandChecker implements CommandChecker {
     return changes.isEmpty() ? 0 : changes.getLast().getKv().getModRevision();
   }
 
-  /** Checks the answer to a query: an expired key is absent, even before it is swept (H57). */
   @Override
-  public void queried(int node, byte[] result) {
+  public void queried(int node, long index, byte[] queryBytes, byte[] result) {
+    Query query = parse(Query.parser(), queryBytes);
+    if (!query.hasGet() && !query.hasList()) {
+      return;
+    }
     QueryResult answer = parse(QueryResult.parser(), result);
+    long epoch = owners.at(group, index).epoch();
+    if (answer.getEpoch() != epoch) {
+      throw new Violation(
+          "a group reports the epoch of its last move",
+          "g%d n%d at %d: %d, not %d".formatted(group, node, index, answer.getEpoch(), epoch));
+    }
+    for (KeyInfo listed : answer.getKeysList()) {
+      owners.answered(group, index, Slots.of(listed.getKey().toByteArray()), answer.getStatus());
+    }
+    if (query.hasGet()) {
+      checkGet(node, index, query.getGet().getKey(), answer);
+    }
+  }
+
+  /** An expired key is absent, even before it is swept (H57). */
+  private void checkGet(int node, long index, ByteString key, QueryResult answer) {
+    int slot = Slots.of(key.toByteArray());
+    owners.answered(group, index, slot, answer.getStatus());
+    // The checked keys also get stale reads, whose time binds nobody.
+    if (!key.startsWith(KeyHistory.CHECKED) && owners.at(group, index).slots().get(slot)) {
+      owners.used(slot, answer.getClockMillis());
+    }
     if (answer.getExpiresAtMillis() != 0
         && answer.getExpiresAtMillis() <= answer.getClockMillis()) {
       throw new Violation(

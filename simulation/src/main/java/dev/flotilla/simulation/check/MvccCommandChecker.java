@@ -93,7 +93,7 @@ public final class MvccCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void queried(int node, byte[] result) {
+  public void queried(int node, long index, byte[] query, byte[] result) {
     QueryResult answer = parse(QueryResult.parser(), result);
     if (answer.getRevision() > model.revision()
         || answer.getCompactRevision() > model.compacted()) {

@@ -16,6 +16,12 @@ final class ReplicaChecks {
   /** The last index that the replica has sent as leader since its last start. */
   long sentUpTo;
 
+  /** Whether the replica was open when it was last looked at. */
+  boolean open;
+
+  /** Whether the node has ever deleted a replica of this group. */
+  boolean deleted;
+
   private final String name;
 
   /** The replica's last seen incarnation; 0 if it was not a member. */
@@ -32,6 +38,12 @@ final class ReplicaChecks {
   void noteIdentity(CoreStatus status) {
     boolean member = status.membershipStatus() == MembershipStatus.MEMBER;
     memberIncarnation = member ? status.incarnation() : 0;
+  }
+
+  /** The replica is being deleted, so the node's next one of this group has another identity. */
+  void closed() {
+    open = false;
+    memberIncarnation = 0;
   }
 
   /** Checks that an undamaged member keeps its identity across a restart (H50). */

@@ -68,6 +68,42 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /**
      * An operator requests a leadership transfer to a node (amount; 0 = the most up-to-date one).
      */
-    TRANSFER
+    TRANSFER,
+
+    // The kinds below need a cluster with a control plane.
+    /** An operator adds a group for keys, or with an odd amount keeps one that is draining. */
+    ADD_GROUP,
+    /** An operator adds a group that gets no slots. */
+    ADD_EMPTY_GROUP,
+    /** An operator removes a group; the amount selects it, and 0 is the newest. */
+    REMOVE_GROUP,
+    /** An operator changes a weight; the amount selects the group and the weight. */
+    WEIGH_GROUP,
+    /** An operator removes the node. With amount 1, the order is taken back. */
+    DRAIN_NODE,
+    /** A leader is killed at the next step of a move; the amount is a {@link StepTarget}. */
+    KILL_AT_STEP,
+    /** A leader is cut off at the next step of a move; the amount is a {@link StepTarget}. */
+    ISOLATE_AT_STEP,
+    /** All nodes of a group lose power at a step of a move; the amount is a {@link StepTarget}. */
+    POWER_LOSS_AT_STEP,
+    /**
+     * From a step of a move on, the balancers get no answers; the amount is a {@link StepTarget}.
+     */
+    ANSWERS_LOST_AT_STEP,
+    /** The disks of a move's target fill up at its next page. */
+    FULL_TARGET,
+    /** Amount percent of the steps of moves are dropped, delayed or replayed. */
+    STEP_TROUBLE,
+    /** A second driver runs on the node. */
+    SECOND_DRIVER,
+    /** The wall clocks of the group's nodes are off by amount milliseconds. */
+    CLOCK_SKEW,
+    /** Clients write to a slot of the next move as fast as they can. */
+    SATURATED_SLOT;
+
+    public boolean needsControlPlane() {
+      return compareTo(ADD_GROUP) >= 0;
+    }
   }
 }

@@ -27,7 +27,7 @@ public record FaultPlanner(
   public List<Fault> draw(Set<Kind> allowed) {
     EnumSet<Kind> enabled = EnumSet.noneOf(Kind.class);
     for (Kind kind : Kind.values()) {
-      if (random.nextBoolean() && allowed.contains(kind)) {
+      if (!kind.needsControlPlane() && random.nextBoolean() && allowed.contains(kind)) {
         enabled.add(kind);
       }
     }
@@ -50,15 +50,42 @@ public record FaultPlanner(
     return faults;
   }
 
+  /**
+   * Draws the faults of a cluster with a control plane. A move needs three working groups, so only
+   * a part of the other faults is kept.
+   */
+  public List<Fault> drawWithChanges(Set<Kind> allowed) {
+    int keptPercent = 10 * random.nextInt(3);
+    List<Fault> faults = new ArrayList<>(draw(allowed));
+    faults.removeIf(_ -> random.nextInt(100) >= keptPercent);
+    // Without a change there would be no move for the other faults to hit.
+    Kind first = random.nextBoolean() ? Kind.ADD_GROUP : Kind.REMOVE_GROUP;
+    faults.add(new Fault(first, fromMillis + random.nextInt(1_500), 0, 0, 0, random.nextInt(100)));
+    for (Kind kind : allowed) {
+      if (kind.needsControlPlane() && random.nextBoolean()) {
+        for (int left = 1 + random.nextInt(3); left > 0; left--) {
+          faults.add(draw(kind));
+        }
+      }
+    }
+    faults.sort(Comparator.comparingInt(Fault::atMillis));
+    return faults;
+  }
+
   private Fault draw(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
     int group = pick(topology.groups().keySet());
     // One in three faults hits a leader, because that has the larger effect.
     int node = random.nextInt(3) == 0 ? 0 : 1 + random.nextInt(topology.nodes());
-    int duration = kind == Kind.STRAND ? MIN_STRAND_MILLIS + random.nextInt(3_500) : duration();
+    int duration =
+        switch (kind) {
+          case STRAND -> MIN_STRAND_MILLIS + random.nextInt(3_500);
+          case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW -> 500 + random.nextInt(5_000);
+          default -> duration();
+        };
     int amount =
         switch (kind) {
-          case POWER_LOSS, ONE_WAY -> random.nextInt(2);
+          case POWER_LOSS, ONE_WAY, DRAIN_NODE -> random.nextInt(2);
           case POWER_CUT_INSIDE -> 1 + random.nextInt(40);
           case PARTITION, BRIDGE -> random.nextInt(1 << topology.nodes() + topology.balancers());
           case STRAND -> random.nextInt(topology.balancers());
@@ -69,7 +96,13 @@ public record FaultPlanner(
           case DISK_FULL -> random.nextInt(64);
           case WALL_JUMP -> random.nextInt(-100_000, 100_000);
           case TRANSFER -> random.nextBoolean() ? 0 : pick(topology.members(group));
-          case BIT_ROT, MEMBERS -> random.nextInt(Integer.MAX_VALUE);
+          case KILL_AT_STEP, ISOLATE_AT_STEP, POWER_LOSS_AT_STEP, ANSWERS_LOST_AT_STEP ->
+              random.nextInt(StepTarget.COUNT);
+          case STEP_TROUBLE -> 5 + random.nextInt(60);
+          case CLOCK_SKEW -> random.nextInt(-400, 400);
+          case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
+          case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->
+              random.nextInt(Integer.MAX_VALUE);
           case KILL, POWER_LOSS_OF_ALL, PAUSE, ISOLATE, CONNECTION_BREAK, BALANCER_RESTART, WIPE ->
               0;
         };

@@ -9,7 +9,9 @@ import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Injects faults and ends them after their duration. */
 public final class Nemesis {
@@ -21,14 +23,21 @@ public final class Nemesis {
   private final World world;
   private final LinkConditions normalLinks;
   private final Consumer<Balancer> burst;
+  private final @Nullable ControlFaults control;
   private boolean stopped;
   private long injected;
 
   /**
    * @param normalLinks link conditions without faults
    * @param burst sends many writes through a balancer
+   * @param control null in a cluster without a control plane
    */
-  public Nemesis(World world, LinkConditions normalLinks, Consumer<Balancer> burst) {
+  public Nemesis(
+      World world,
+      LinkConditions normalLinks,
+      Consumer<Balancer> burst,
+      @Nullable ControlFaults control) {
+    this.control = control;
     this.world = world;
     this.normalLinks = normalLinks;
     this.burst = burst;
@@ -43,6 +52,9 @@ public final class Nemesis {
   /** Ends all faults and injects no more. */
   public void healEverything() {
     stopped = true;
+    if (control != null) {
+      control.heal();
+    }
     world.balancers().stream()
         .filter(balancer -> !balancer.hasRightRing())
         .forEach(Balancer::restart);
@@ -56,7 +68,7 @@ public final class Nemesis {
     return injected;
   }
 
-  private void inject(Fault fault) {
+  void inject(Fault fault) {
     injected++;
     world.trace().event(0, fault.kind().name(), fault.forMillis(), fault.node(), fault.amount());
     Host host = victim(fault);
@@ -115,6 +127,7 @@ public final class Nemesis {
           damage(fault, host, () -> host.flipBit(world.random().roll(fault.amount(), 3)));
       case WALL_JUMP -> host.clock().jumpWall(fault.amount() * 1_000L);
       case TRANSFER -> transfer(fault, host);
+      default -> Objects.requireNonNull(control).inject(fault, host, this);
     }
   }
 
@@ -156,14 +169,16 @@ public final class Nemesis {
       return world.host(fault.node());
     }
     Host leader = world.leader(fault.group());
-    return leader != null ? leader : world.host(world.hostsOf(fault.group()).first());
+    return leader != null
+        ? leader
+        : world.host(world.hostsOf(fault.group()).stream().findFirst().orElse(1));
   }
 
-  private void later(Fault fault, Runnable undo) {
+  void later(Fault fault, Runnable undo) {
     world.afterMillis(fault.forMillis(), unlessStopped(undo));
   }
 
-  private Runnable unlessStopped(Runnable action) {
+  Runnable unlessStopped(Runnable action) {
     return () -> {
       if (!stopped) {
         action.run();
@@ -171,7 +186,7 @@ public final class Nemesis {
     };
   }
 
-  private void cutFor(Fault fault, int from, int to) {
+  void cutFor(Fault fault, int from, int to) {
     world.network().cut(from, to);
     later(fault, () -> world.network().join(from, to));
   }

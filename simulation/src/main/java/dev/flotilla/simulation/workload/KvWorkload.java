@@ -11,7 +11,10 @@ import dev.flotilla.history.LinearizabilityChecker;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.history.Verdict;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KvCommandChecker;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.SlotOwnership;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
@@ -19,7 +22,6 @@ import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
@@ -27,9 +29,10 @@ import java.util.TreeMap;
 public final class KvWorkload extends Workload {
   private static final int FINAL_READERS = 1;
 
-  /** The keys that do not expire. */
-  private static final ByteString WATCHED = ByteString.copyFromUtf8("key-");
+  private static final ByteString WATCHED = KeyHistory.CHECKED;
 
+  final KeyHistory keys = new KeyHistory();
+  final SlotOwnership owners;
   private final WorkloadPlan plan;
   private final Recorder recorder;
   private final List<SimulatedClient> clients = new ArrayList<>();
@@ -38,8 +41,9 @@ public final class KvWorkload extends Workload {
   private int finalReadsLeft;
   private String progress = "at nothing";
 
-  public KvWorkload(World world, WorkloadPlan plan) {
+  public KvWorkload(World world, WorkloadPlan plan, MetaChecker meta) {
     super(world);
+    this.owners = new SlotOwnership(world.marks(), meta);
     this.plan = plan;
     this.recorder =
         new Recorder(
@@ -52,21 +56,22 @@ public final class KvWorkload extends Workload {
           new SimulatedClient(
               world, plan, operations, recorder.worker(), reads, world.randomStream(9_000 + i, 0)));
     }
-    KvCommandChecker.SlotOwners owners = new KvCommandChecker.SlotOwners();
-    for (int group : world.groups()) {
-      KvCommandChecker checker = new KvCommandChecker(group, world.marks(), owners);
-      checkers.put(group, checker);
-      SplittableRandom random = world.randomStream(9_500 + group, 0);
-      watchers.add(
-          new GroupWatcher(
-              world,
-              group,
-              expectation(checker),
-              random,
-              WATCHED,
-              KeyInterval.afterPrefix(WATCHED)));
+    if (!world.topology().hasMeta()) {
+      world.groups().forEach(this::watch);
     }
     this.finalReader = recorder.worker();
+  }
+
+  private void watch(int group) {
+    SplittableRandom random = world.randomStream(9_500 + group, 0);
+    watchers.add(
+        new GroupWatcher(
+            world,
+            group,
+            expectation(checker(group)),
+            random,
+            WATCHED,
+            KeyInterval.afterPrefix(WATCHED)));
   }
 
   private static GroupWatcher.Expectation expectation(KvCommandChecker checker) {
@@ -83,7 +88,8 @@ public final class KvWorkload extends Workload {
 
   @Override
   public KvCommandChecker checker(int group) {
-    return Objects.requireNonNull(checkers.get(group));
+    return checkers.computeIfAbsent(
+        group, _ -> new KvCommandChecker(group, world.marks(), owners, keys));
   }
 
   @Override

@@ -28,9 +28,8 @@ public final class MvccWorkload extends Workload {
   /** The revision that watchers must reach in the end, by group. */
   private final Map<Integer, Long> lastRevisions = new TreeMap<>();
 
-  public MvccWorkload(World world, WorkloadPlan plan) {
+  public MvccWorkload(World world, WorkloadPlan plan, List<Integer> groups) {
     super(world);
-    List<Integer> groups = List.copyOf(world.groups());
     groups.forEach(group -> checkers.put(group, new MvccCommandChecker(group, world.marks())));
     Map<Integer, MvccClient.Known> known = new TreeMap<>();
     for (int i = 0; i < plan.clients() + groups.size(); i++) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** All clients and watchers of a run, and the checks of what they saw. */
-public abstract sealed class Workload permits KvWorkload, MvccWorkload {
+public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccWorkload {
   private static final int MAX_BURST_WRITES = 90;
 
   final World world;
@@ -24,7 +24,7 @@ public abstract sealed class Workload permits KvWorkload, MvccWorkload {
   /** Checks the results of a group's state machines. */
   public abstract CommandChecker checker(int group);
 
-  public final void start() {
+  public void start() {
     clients().forEach(SequentialClient::think);
     watchers.forEach(GroupWatcher::read);
   }

@@ -1,19 +1,10 @@
 package dev.flotilla.simulation.world;
 
-import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.NodeConnections;
-import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.meta.MetaLayout;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.Router;
-import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.client.routing.RouterEvents;
-import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
@@ -21,46 +12,16 @@ import java.util.function.Consumer;
 public final class Balancer {
   private static final long MEMBERS_EVERY_NANOS = 500_000_000L;
 
-  private final class Links implements NodeConnections {
-    private final Map<Integer, BalancerLink> byNode = new TreeMap<>();
-
-    @Override
-    public BalancerLink to(int node) {
-      return byNode.computeIfAbsent(node, _ -> new BalancerLink(world, id, node));
-    }
-
-    @Override
-    public void setAddresses(Map<Integer, String> addresses) {
-      addresses.forEach((node, address) -> {
-        if (!address.equals(Topology.address(node))) {
-          throw new Violation(
-              "balancers know where the nodes are",
-              "balancer %d looks for n%d at %s".formatted(id, node, address));
-        }
-        to(node);
-      });
-      byNode.forEach((node, link) -> link.setWanted(addresses.containsKey(node)));
-    }
-
-    @Override
-    public void close() {
-      byNode.values().forEach(BalancerLink::close);
-    }
-  }
-
   private final World world;
   private final int id;
-  private SlotTable slots;
-  private Links links;
-  private Router router;
+  private RouterProcess process;
+  private boolean rightRing = true;
   private int startCount = 1;
 
   Balancer(World world, int id) {
     this.world = world;
     this.id = id;
-    this.slots = world.topology().slots();
-    this.links = new Links();
-    this.router = newRouter();
+    this.process = start(world.topology().layout());
   }
 
   public int id() {
@@ -68,12 +29,17 @@ public final class Balancer {
   }
 
   public Router router() {
-    return router;
+    return process.router();
+  }
+
+  /** The process that runs now. */
+  public RouterProcess process() {
+    return process;
   }
 
   /** Sends a request to a node; it is answered exactly once, unless this process ends before. */
   public void send(int node, Request.Builder request, Consumer<Reply> onReply) {
-    links.to(node).send(request, onReply);
+    process.send(node, request, onReply);
   }
 
   /**
@@ -103,34 +69,40 @@ public final class Balancer {
 
   /** Kills the process and starts another one, without any state. */
   public void restart() {
-    restart(world.topology().slots());
+    restart(true);
   }
 
   /** Whether it has the same hash ring as the nodes. */
   public boolean hasRightRing() {
-    return slots.equals(world.topology().slots());
+    return rightRing;
   }
 
-  /** Restarts with a configuration that assigns slots to the wrong groups. */
+  /**
+   * Restarts with a table that assigns slots to the wrong groups. In a cluster with {@code meta} it
+   * keeps its last table instead, and learns of no move.
+   */
   public void restartWithWrongRing() {
-    restart(world.topology().wrongSlots());
+    restart(false);
   }
 
-  private void restart(SlotTable newSlots) {
-    slots = newSlots;
-    links.close();
+  private void restart(boolean withRightRing) {
+    rightRing = withRightRing;
+    Topology topology = world.topology();
+    Layout first = topology.layout();
+    if (topology.hasMeta()) {
+      first = router().layout();
+    } else if (!rightRing) {
+      first = new Layout(World.CLUSTER, topology.wrongSlots(), first.groups());
+    }
+    process.end();
     startCount++;
     world.marks().hitOnce(Mark.BALANCER_RESTARTED);
-    links = new Links();
-    router = newRouter();
+    process = start(first);
     world.trace().event(id, "restart", startCount, 0, 0);
   }
 
   void connectionLost(int node) {
-    BalancerLink link = links.byNode.get(node);
-    if (link != null) {
-      link.reset();
-    }
+    process.connectionLost(node);
   }
 
   /** Wraps a task so that it is skipped if the balancer restarts first. */
@@ -143,50 +115,21 @@ public final class Balancer {
     };
   }
 
-  private GroupView initialView(int group) {
-    List<GroupView.Member> members =
-        world.topology().members(group).stream()
-            .map(node -> new GroupView.Member(node, Topology.address(node)))
-            .toList();
-    return new GroupView(group, "g" + group, GroupKind.KV, members);
+  private RouterProcess start(Layout layout) {
+    RouterProcess started =
+        new RouterProcess(
+            world, id, layout, world.timeline()::nowNanos, world.randomStream(id, startCount));
+    if (!world.topology().hasMeta()) {
+      followMembers(started);
+    } else if (rightRing) {
+      var _ = MetaLayout.follow(started.router(), started.environment());
+    }
+    return started;
   }
 
-  private Router newRouter() {
-    int generation = startCount;
-    Timeline timeline = world.timeline();
-    Router created =
-        new Router(
-            slots,
-            world.topology().groups().keySet().stream().map(this::initialView).toList(),
-            links,
-            new RouterEnvironment(
-                timeline::nowNanos,
-                (delayNanos, task) -> {
-                  boolean[] cancelled = new boolean[1];
-                  timeline.after(
-                      delayNanos,
-                      () -> {
-                        if (!cancelled[0] && generation == startCount) {
-                          task.run();
-                        }
-                      });
-                  return () -> cancelled[0] = true;
-                },
-                world.randomStream(id, generation)),
-            RouterOptions.defaults(),
-            new RouterEvents() {
-              @Override
-              public void retried(int group, RetryReason reason) {
-                world.marks().hit(Mark.RETRIED);
-              }
-            });
-    followMembers(created);
-    return created;
-  }
-
-  /** Polls the leaders for their members, in place of following the group {@code meta}. */
-  private void followMembers(Router current) {
-    world.hosts().forEach(host -> host.reportMembers(current::learn));
-    world.timeline().after(MEMBERS_EVERY_NANOS, unlessRestarted(() -> followMembers(current)));
+  /** Polls the leaders for their members, in a cluster without the group {@code meta}. */
+  private void followMembers(RouterProcess current) {
+    world.hosts().forEach(host -> host.reportMembers(current.router()::learn));
+    current.after(MEMBERS_EVERY_NANOS, () -> followMembers(current));
   }
 }

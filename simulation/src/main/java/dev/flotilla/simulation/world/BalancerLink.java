@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A balancer's stream to a node, with the contract of the real one. Every request is answered
- * exactly once, by its deadline. The link itself answers NOT_APPLIED only when the request
- * certainly did not arrive.
+ * A router's stream to a node, with the contract of the real one. Every request is answered exactly
+ * once, by its deadline. The link itself answers NOT_APPLIED only when the request certainly did
+ * not arrive.
  */
 final class BalancerLink implements NodeChannel {
 
@@ -28,6 +28,7 @@ final class BalancerLink implements NodeChannel {
   private record Pending(int group, boolean command, Consumer<Reply> onReply) {}
 
   private final World world;
+  private final RouterProcess process;
   private final int balancer;
   private final int node;
   private final TreeMap<Long, Pending> pending = new TreeMap<>();
@@ -36,9 +37,10 @@ final class BalancerLink implements NodeChannel {
   private boolean closed;
   private boolean wanted;
 
-  BalancerLink(World world, int balancer, int node) {
+  BalancerLink(World world, RouterProcess process, int node) {
     this.world = world;
-    this.balancer = balancer;
+    this.process = process;
+    this.balancer = process.endpoint();
     this.node = node;
   }
 
@@ -109,7 +111,14 @@ final class BalancerLink implements NodeChannel {
       return;
     }
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
-    host.runtime().submit(new ReplyChannel(host, sentOn, batch.getRequests(0)), batch);
+    Request request = batch.getRequests(0);
+    ReplyChannel channel = new ReplyChannel(host, sentOn, request);
+    // A node calls meta as a client does, and the other groups through the service Control.
+    if (Topology.isNode(balancer) && request.getGroup() != Topology.META) {
+      host.runtime().submitOwn(channel, batch);
+    } else {
+      host.runtime().submit(channel, batch);
+    }
   }
 
   /** The connection is lost. Requests that were sent on it may have arrived or not. */
@@ -153,7 +162,7 @@ final class BalancerLink implements NodeChannel {
       } else if (waiting.command()) {
         world.check(() -> world.observer().acknowledged(waiting.group(), reply.getIndex()));
       }
-      waiting.onReply().accept(reply);
+      process.whenRunning(() -> waiting.onReply().accept(reply));
     }
   }
 

@@ -1,12 +1,11 @@
 package dev.flotilla.simulation.world;
 
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.raft.NodeEnvironment;
-import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.CoreStatus;
-import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.SeededStreams;
@@ -21,9 +20,7 @@ import dev.flotilla.raft.transport.CurrentMembers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +29,6 @@ import org.jspecify.annotations.Nullable;
 public final class Host {
   /** The thread that runs the event loop. */
   public static final String LOOP = "loop";
-
-  private static final int MAX_COMMAND_BYTES = 4 << 10;
 
   /** One node process. */
   private record NodeProcess(
@@ -47,8 +42,8 @@ public final class Host {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDisk diskFaults = new HostDisk(this);
   private final HostClock clock;
-  private final World.MachineFactory machines;
-  private final Map<Integer, StateMachine> stateMachines = new TreeMap<>();
+  private final HostReplicas replicas;
+  private @Nullable RouterProcess router;
   private @Nullable NodeProcess process;
   private int startCount;
   private long pausedUntilNanos;
@@ -58,14 +53,11 @@ public final class Host {
   private boolean spaceLimited;
   private boolean damaged;
 
-  /** Whether the disk was ever wiped. Such a node must not bootstrap its groups again (H50). */
-  private boolean lostDisk;
-
   Host(World world, int id, HostClock clock, World.MachineFactory machines) {
     this.world = world;
     this.id = id;
     this.clock = clock;
-    this.machines = machines;
+    this.replicas = new HostReplicas(world, this, machines);
     disk.setFaults(diskFaults);
   }
 
@@ -110,7 +102,24 @@ public final class Host {
   }
 
   public @Nullable StateMachine stateMachine(int group) {
-    return process == null ? null : stateMachines.get(group);
+    return view(group) == null ? null : replicas.stateMachine(group);
+  }
+
+  public HostReplicas replicas() {
+    return replicas;
+  }
+
+  /** Gives the running process a router, which ends with it. */
+  public RouterProcess openRouter(Layout layout) {
+    router =
+        new RouterProcess(
+            world, id, layout, clock::nanoTime, world.randomStream(20_000 + id, startCount));
+    return router;
+  }
+
+  /** Null when the node is down, or the cluster has no control plane. */
+  public @Nullable RouterProcess router() {
+    return router;
   }
 
   public NodeRuntime runtime() {
@@ -143,7 +152,7 @@ public final class Host {
     storageFailed = true;
   }
 
-  World world() {
+  public World world() {
     return world;
   }
 
@@ -231,7 +240,7 @@ public final class Host {
     storageFailed = false;
     exit = null;
     NodePort port = new NodePort(world, this, generation);
-    stateMachines.clear();
+
     NodeRuntime runtime;
     try {
       runtime =
@@ -242,7 +251,7 @@ public final class Host {
                   disk,
                   port,
                   new SeededStreams(world.random().roll(id, generation) ^ startCount)),
-              groups().stream().map(this::replica).toList(),
+              replicas.atStart(),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
     } catch (HostDisk.PowerCut e) {
@@ -272,28 +281,12 @@ public final class Host {
     runtime.snapshots().onWork(snapshots::wake);
     List<SimulatedThread> threads = List.of(loop, applier, snapshots);
     process = new NodeProcess(generation, runtime, port, threads);
+    replicas.recovered(runtime);
     world.trace().event(id, "start", generation, 0, 0);
     withoutDiskFaults(() -> world.observer().started(this));
     port.start(runtime.receiver());
     world.connected(this);
     threads.forEach(SimulatedThread::wake);
-  }
-
-  private ReplicaSpec replica(int group) {
-    SortedSet<Integer> founders = world.topology().members(group);
-    return new ReplicaSpec(
-        group,
-        "g" + group,
-        // Empty for a node that joins later.
-        founders.contains(id) ? Membership.ofVoters(founders) : Membership.EMPTY,
-        !lostDisk,
-        MAX_COMMAND_BYTES,
-        directory -> {
-          StateMachine machine =
-              world.observer().watched(this, group, machines.open(this, group, directory));
-          stateMachines.put(group, machine);
-          return machine;
-        });
   }
 
   private void startLater() {
@@ -321,7 +314,7 @@ public final class Host {
     kill();
     setFreeBytes(-1);
     damaged = true;
-    lostDisk = true;
+    replicas.diskLost();
     changeDisk(() -> {
       for (String name : disk.list("")) {
         disk.deleteRecursively(name);
@@ -398,6 +391,10 @@ public final class Host {
     }
     process = null;
     pausedUntilNanos = 0;
+    if (router != null) {
+      router.end();
+      router = null;
+    }
     ending.threads().forEach(SimulatedThread::end);
     world.trace().event(id, reason, ending.generation(), 0, 0);
     world.observer().ended(this, reason);

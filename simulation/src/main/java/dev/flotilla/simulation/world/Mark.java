@@ -92,10 +92,59 @@ public enum Mark {
   PAST_REVISION_READ,
   COMPACTED_REVISION_REFUSED,
   NEWS_AWAITED,
-  WATCH_OUTRUN_BY_COMPACTION;
+  WATCH_OUTRUN_BY_COMPACTION,
 
-  /** Whether only MVCC runs can hit this mark. */
+  // Groups and nodes come and go
+  REPLICA_OPENED_WHILE_RUNNING,
+  REPLICA_DELETED,
+  GROUP_ADDED,
+  GROUP_REMOVED,
+  EMPTY_GROUP_REMOVED,
+  WEIGHT_CHANGED,
+  REMOVAL_REVERSED,
+  CHANGE_REFUSED,
+  NODE_REMOVED,
+  META_REPLICA_MOVED,
+  TWO_DRIVERS,
+
+  // Moves of slots
+  MOVE_COMMITTED,
+  MOVE_ABORTED,
+  FROZEN_MOVE_ABORTED,
+  SEALED_MOVE_ABORTED,
+  PARALLEL_MOVES,
+  MOVE_WAITED_FOR_CLOCKS,
+  SEAL_WAITED_FOR_TIME,
+  BUSY_MOVE_GIVEN_UP,
+  SATURATED_SLOT_MOVED,
+  SLOT_MOVED_BACK,
+  STEP_DROPPED,
+  STEP_REPLAYED,
+  STEP_OF_OLDER_MOVE_IGNORED,
+  SOURCE_LEADER_HIT_AT_STEP,
+  TARGET_LEADER_HIT_AT_STEP,
+  META_LEADER_HIT_AT_STEP,
+  POWER_LOST_IN_TRIM,
+  TARGET_DISK_FULL,
+
+  // Clients during moves
+  SLOT_MOVING_ANSWERED,
+  RETRY_ANSWERED_BY_NEW_OWNER,
+  UNSERVED_SLOT_READ,
+  LIST_ACROSS_MOVE,
+  WATCH_FOLLOWED_KEY,
+  WATCH_RESUMED,
+  WATCH_MISSED_CHANGES,
+  OLD_CLIENT_LISTED,
+  OLD_CLIENT_REFUSED;
+
+  /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {
-    return compareTo(TRANSACTION_WROTE) >= 0;
+    return compareTo(TRANSACTION_WROTE) >= 0 && !isOfControlPlane();
+  }
+
+  /** Whether it takes a cluster with the group {@code meta} to hit this mark. */
+  public boolean isOfControlPlane() {
+    return compareTo(REPLICA_OPENED_WHILE_RUNNING) >= 0;
   }
 }

@@ -12,6 +12,9 @@ public interface RunObserver {
 
   void ended(Host host, String how);
 
+  /** A node begins to delete its replica of a group. */
+  void deleting(Host host, int group);
+
   /** A pass of one of the node's threads has ended. */
   void passed(Host host, String thread);
 

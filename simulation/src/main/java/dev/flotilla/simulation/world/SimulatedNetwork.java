@@ -31,6 +31,7 @@ public final class SimulatedNetwork {
   private final Marks marks;
   private LinkConditions conditions = LinkConditions.CALM;
   private boolean healed;
+  private long cutCount;
 
   SimulatedNetwork(Timeline timeline, DeterministicRandom random, Marks marks) {
     this.timeline = timeline;
@@ -45,6 +46,12 @@ public final class SimulatedNetwork {
   /** Drops all messages in one direction until {@link #join}, including those in flight. */
   public void cut(int from, int to) {
     cuts.add(pair(from, to));
+    cutCount++;
+  }
+
+  /** How often a link has been cut. */
+  public long cutCount() {
+    return cutCount;
   }
 
   public void join(int from, int to) {
@@ -94,7 +101,7 @@ public final class SimulatedNetwork {
    *
    * @param onReset called after the message arrived, if the connection is reset
    */
-  void sendConnected(int from, int to, Runnable delivery, Runnable onReset) {
+  public void sendConnected(int from, int to, Runnable delivery, Runnable onReset) {
     LinkState link = link(from, to, StreamKind.CLIENT);
     long roll = roll(from, to, StreamKind.CLIENT, link);
     long at =

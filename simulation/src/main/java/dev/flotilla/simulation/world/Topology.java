@@ -1,9 +1,13 @@
 package dev.flotilla.simulation.world;
 
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
-import dev.flotilla.client.ring.SlotTable;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -20,6 +24,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param balancers number of balancers; their ids start at {@link #FIRST_BALANCER}
  */
 public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups, int balancers) {
+  /** The id of the group {@code meta}. A cluster that has it runs the control plane. */
+  public static final int META = 99;
+
+  /** The id of a group of the kind {@code mvcc} in a cluster with {@code meta}. */
+  public static final int KEYSPACE = 98;
+
   /** Balancers and nodes are on the same network, so their ids must differ. */
   public static final int FIRST_BALANCER = 1_001;
 
@@ -44,6 +54,34 @@ public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups,
     return Objects.requireNonNull(groups.get(group), "no such group");
   }
 
+  public boolean hasMeta() {
+    return groups.containsKey(META);
+  }
+
+  /** The first groups that have slots. */
+  public List<RingGroup> ring() {
+    return ring("g");
+  }
+
+  private List<RingGroup> ring(String prefix) {
+    return groups.headMap(KEYSPACE).keySet().stream()
+        .map(group -> new RingGroup(group, prefix + group, 1))
+        .toList();
+  }
+
+  /** The layout of the cluster file. */
+  public Layout layout() {
+    return new Layout(World.CLUSTER, slots(), groups.keySet().stream().map(this::view).toList());
+  }
+
+  private GroupView view(int group) {
+    return new GroupView(
+        group,
+        group == META ? GroupView.META : "g" + group,
+        group < KEYSPACE ? GroupKind.KV : GroupKind.MVCC,
+        members(group).stream().map(node -> new GroupView.Member(node, address(node))).toList());
+  }
+
   /** The slot table of the first epoch, according to the hash ring. */
   public SlotTable slots() {
     return slots("g");
@@ -56,13 +94,6 @@ public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups,
 
   private SlotTable slots(String prefix) {
     // Cached, because placing 16,384 slots takes longer than many runs.
-    return TABLES.computeIfAbsent(
-        prefix + groups.keySet(),
-        ids ->
-            Ring.table(
-                groups.keySet().stream()
-                    .map(group -> new RingGroup(group, prefix + group, 1))
-                    .toList(),
-                1));
+    return TABLES.computeIfAbsent(prefix + groups.keySet(), _ -> Ring.table(ring(prefix), 1));
   }
 }

@@ -6,6 +6,7 @@ import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,8 @@ public final class World {
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
   private final SortedMap<Integer, SortedSet<Integer>> hosting = new TreeMap<>();
   private final List<Balancer> balancers = new ArrayList<>();
+  private final Set<Integer> keyspaces = new TreeSet<>(List.of(Topology.KEYSPACE, Topology.META));
+  private Consumer<Host> onStart = _ -> {};
   private final RunObserver observer;
   private final Marks marks = new Marks();
   private @Nullable Violation violation;
@@ -119,7 +123,7 @@ public final class World {
 
   /** The nodes that host a replica of the group, whether or not it is a member. */
   public SortedSet<Integer> hostsOf(int group) {
-    return Objects.requireNonNull(hosting.get(group), "no such group");
+    return hosting.getOrDefault(group, Collections.emptySortedSet());
   }
 
   public List<Integer> groupsOf(int node) {
@@ -151,7 +155,27 @@ public final class World {
 
   /** From its next start on, the node hosts a replica that waits to be added to the group. */
   public void invite(int node, int group) {
-    hostsOf(group).add(node);
+    hosting.computeIfAbsent(group, _ -> new TreeSet<>()).add(node);
+  }
+
+  /** The node has no data of the group any more. A group ends with its last replica. */
+  void dismiss(int node, int group) {
+    hosting.computeIfPresent(
+        group, (_, nodes) -> nodes.remove(node) && nodes.isEmpty() ? null : nodes);
+  }
+
+  /** Whether a group of a cluster with {@code meta} is of the kind {@code mvcc}. */
+  public boolean isKeyspace(int group) {
+    return keyspaces.contains(group);
+  }
+
+  void addKeyspace(int group) {
+    keyspaces.add(group);
+  }
+
+  /** Sets what runs in each node process besides its replicas. */
+  public void onStart(Consumer<Host> listener) {
+    onStart = listener;
   }
 
   public SimulatedNetwork network() {
@@ -185,6 +209,7 @@ public final class World {
         notifyPeer(other, started, Transport.Receiver::onPeerConnected);
       }
     }
+    onStart.accept(started);
   }
 
   /** Notifies nodes and balancers of closed connections. */
@@ -192,6 +217,10 @@ public final class World {
     for (Host other : hosts.values()) {
       if (other != ended) {
         notifyPeer(ended, other, Transport.Receiver::onPeerDisconnected);
+        RouterProcess router = other.router();
+        if (router != null) {
+          timeline.after(NOTICE_NANOS, () -> router.connectionLost(ended.id()));
+        }
       }
     }
     for (Balancer balancer : balancers) {

@@ -3,6 +3,7 @@ package dev.flotilla.simulation.determinism;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.Router;
+import dev.flotilla.control.driver.Driver;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.raft.core.RaftCore;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -42,6 +43,9 @@ final class DeterminismTest {
           "dev/flotilla/mvcc/",
           "dev/flotilla/client/ring/",
           "dev/flotilla/client/routing/",
+          "dev/flotilla/client/meta/",
+          "dev/flotilla/client/history/",
+          "dev/flotilla/control/",
           "dev/flotilla/slot/",
           "dev/flotilla/simulation/",
           "dev/flotilla/history/");
@@ -66,6 +70,10 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDatabase", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbLibrary", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/EngineFolders", "keeps real files");
+    OUTSIDE.put("dev/flotilla/kv/engine/RocksDbReclaimer", "keeps real files");
+    OUTSIDE.put("dev/flotilla/kv/engine/RocksDbResources", "keeps real files");
+    OUTSIDE.put("dev/flotilla/client/meta/MetaConnection", "opens real connections");
+    OUTSIDE.put("dev/flotilla/control/cluster/Diagnosis", "explains a real cluster to people");
     OUTSIDE.put("dev/flotilla/simulation/SimulateCommand", "tells people how fast it goes");
   }
 
@@ -149,6 +157,7 @@ final class DeterminismTest {
               SimulatedDisk.class,
               KvStateMachine.class,
               Router.class,
+              Driver.class,
               Slots.class,
               Simulation.class)) {
         all.putAll(ClassFiles.besides(anchor));

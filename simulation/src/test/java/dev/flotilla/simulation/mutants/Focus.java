@@ -205,7 +205,31 @@ enum Focus {
           .compaction(2, 256)
           .keep(128)
           .fault(Kind.STRAND, 900, 400, 900)
-          .fault(Kind.MEMBERS, 150, 0, 0));
+          .fault(Kind.MEMBERS, 150, 0, 0)),
+
+  /** Slots move there and back under load, while nodes restart and clocks differ. */
+  MOVES(UnaryOperator.identity()) {
+    @Override
+    Scenario scenario(long seed) {
+      return MoveScenarios.thereAndBack(seed);
+    }
+  },
+
+  /** Moves are aborted, their steps come late, and their decisions take long. */
+  LATE_STEPS(UnaryOperator.identity()) {
+    @Override
+    Scenario scenario(long seed) {
+      return MoveScenarios.lateSteps(seed);
+    }
+  },
+
+  /** Answers to clients are lost just before their slots move. */
+  REROUTES(UnaryOperator.identity()) {
+    @Override
+    Scenario scenario(long seed) {
+      return MoveScenarios.lostAnswers(seed);
+    }
+  };
 
   private final UnaryOperator<Sketch> changes;
 

@@ -30,7 +30,7 @@ import javax.tools.ToolProvider;
 
 /** Patches the sources of a mutant and compiles just those against everything else. */
 final class MutantCompiler {
-  private static final List<String> MODULES = List.of("raft-node", "kv-fsm", "client");
+  private static final List<String> MODULES = List.of("raft-node", "kv-fsm", "client", "control");
 
   private final Path repository;
   private final String classPath;

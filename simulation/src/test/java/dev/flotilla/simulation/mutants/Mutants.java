@@ -17,7 +17,8 @@ final class Mutants {
             StateMachineMutants.all(),
             MvccMutants.all(),
             AnswerMutants.all(),
-            MembershipMutants.all())
+            MembershipMutants.all(),
+            MoveMutants.all())
         .flatMap(List::stream)
         .toList();
   }

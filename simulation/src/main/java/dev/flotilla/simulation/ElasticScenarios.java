@@ -1,0 +1,99 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.log.WalOptions;
+import dev.flotilla.raft.snapshot.SnapshotExchange;
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.FaultPlanner;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.ClusterPlan;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Generates scenarios of clusters with a control plane. Their limits are larger than those of
+ * {@link Scenarios}, because the table of slots is one entry of 16 KiB.
+ */
+final class ElasticScenarios {
+  private static final int REPLICAS = 3;
+
+  private ElasticScenarios() {}
+
+  static Scenario draw(long seed, Scenarios.Profile profile) {
+    SplittableRandom random = new SplittableRandom(seed);
+    Topology topology = topology(random.split());
+    LinkConditions links = Scenarios.links(random.split(), profile);
+    int chaosMillis = 5_000 + random.nextInt(5_000);
+    List<Fault> faults =
+        new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
+            .drawWithChanges(profile.faults);
+    ClusterPlan cluster =
+        new ClusterPlan(
+            topology,
+            Scenarios.raft(random.split()),
+            new WalOptions(64 << 10, 16 << 10),
+            limits(random.split()),
+            new SnapshotExchange.Options(
+                8 << 10 << random.nextInt(3), 1 + random.nextInt(6), 0, 300_000_000L),
+            random.nextInt(3) * 100,
+            (1L << random.nextInt(8)) * 10_000,
+            100 + random.nextInt(1_500));
+    return new Scenario(
+        seed, Scenario.Store.BOTH, cluster, links, workload(random.split()), faults, chaosMillis);
+  }
+
+  private static Topology topology(SplittableRandom random) {
+    int nodes = REPLICAS + random.nextInt(3);
+    List<Integer> groups = new ArrayList<>(List.of(Topology.META, 1, 2));
+    if (random.nextBoolean()) {
+      groups.add(3);
+    }
+    if (random.nextInt(3) == 0) {
+      groups.add(Topology.KEYSPACE);
+    }
+    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    for (int group : groups) {
+      TreeSet<Integer> members = new TreeSet<>();
+      while (members.size() < REPLICAS) {
+        members.add(1 + random.nextInt(nodes));
+      }
+      hosted.put(group, members);
+    }
+    return new Topology(nodes, hosted, 1 + random.nextInt(2));
+  }
+
+  private static NodeOptions.Limits limits(SplittableRandom random) {
+    return new NodeOptions.Limits(
+        1 << 20,
+        64 << random.nextInt(3),
+        1 << 20,
+        256 << random.nextInt(4),
+        32 << 10 << random.nextInt(4),
+        40 << random.nextInt(4),
+        4 << 10 << random.nextInt(5),
+        256 << 10 << random.nextInt(2),
+        2_000,
+        random.nextInt(3) * (8L << 10));
+  }
+
+  /** Many keys, so that most moves have some. */
+  private static WorkloadPlan workload(SplittableRandom random) {
+    return new WorkloadPlan(
+        2 + random.nextInt(4),
+        400,
+        10 + random.nextInt(30),
+        20 << random.nextInt(3),
+        20 + random.nextInt(40),
+        random.nextInt(40),
+        random.nextInt(101),
+        random.nextInt(60),
+        random.nextInt(40),
+        1 << random.nextInt(4));
+  }
+}

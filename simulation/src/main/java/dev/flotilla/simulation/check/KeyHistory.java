@@ -1,0 +1,108 @@
+package dev.flotilla.simulation.check;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the commands of all groups have done to the sharded keys, in the order in which they were
+ * first applied. Expiry is not in it.
+ */
+public final class KeyHistory {
+  /**
+   * @param number counts the changes of all keys, from 1
+   * @param event its revision is the index in the group's log
+   */
+  public record Change(long number, int group, Event event) {
+    public long index() {
+      return event.getKv().getModRevision();
+    }
+
+    /** Null after a delete. */
+    public @Nullable ByteString value() {
+      return event.getType() == Event.EventType.DELETE ? null : event.getKv().getValue();
+    }
+  }
+
+  /** Identifies a command. The group is no part of it, because sessions move with their slot. */
+  record Caller(int slot, long high, long low, long seq) {}
+
+  record Effect(int group, long index, Command command, CommandResult result) {}
+
+  /** Keys with this prefix do not expire, and no two puts give one of them the same value. */
+  public static final ByteString CHECKED = ByteString.copyFromUtf8("key-");
+
+  final Map<Caller, Effect> effects = new HashMap<>();
+  private final SortedMap<ByteString, List<Change>> byKey = new TreeMap<>(RangeOrder.BYTES);
+  private final Set<String> puts = new HashSet<>();
+  private long count;
+
+  /** The number of the newest change. */
+  public long count() {
+    return count;
+  }
+
+  /** The changes of each key with the prefix {@link #CHECKED}, oldest first. */
+  public SortedMap<ByteString, List<Change>> byKey() {
+    return Collections.unmodifiableSortedMap(byKey);
+  }
+
+  void add(int group, Event event, boolean isPut) {
+    ByteString key = event.getKv().getKey();
+    if (!key.startsWith(CHECKED)) {
+      return;
+    }
+    String write = key.toStringUtf8() + "=" + event.getKv().getValue().toStringUtf8();
+    if (isPut && !puts.add(write)) {
+      throw new Violation("a request takes effect once", "g" + group + " has repeated " + write);
+    }
+    byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(new Change(++count, group, event));
+  }
+
+  /**
+   * Checks a list of all keys with the prefix {@link #CHECKED}: each key is in it, or is not, as it
+   * was at some moment since the list began.
+   *
+   * @param since the {@link #count} when it began
+   */
+  public void checkList(Map<ByteString, ByteString> listed, long since) {
+    if (!byKey.keySet().containsAll(listed.keySet())) {
+      throw new Violation("a list has the keys that exist", "it has a key that nobody wrote");
+    }
+    byKey.forEach((key, changes) -> {
+      ByteString value = listed.get(key);
+      for (Change change : changes.reversed()) {
+        if (Objects.equals(change.value(), value)) {
+          return;
+        }
+        if (change.number() <= since) {
+          throw wrongList(key, value);
+        }
+      }
+      if (value != null) {
+        throw wrongList(key, value);
+      }
+    });
+  }
+
+  private static Violation wrongList(ByteString key, @Nullable ByteString value) {
+    return new Violation(
+        "a list has the keys that exist",
+        key.toStringUtf8()
+            + (value == null ? " is missing" : " is listed with " + value.toStringUtf8()));
+  }
+}

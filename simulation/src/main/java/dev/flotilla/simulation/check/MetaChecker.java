@@ -1,0 +1,217 @@
+package dev.flotilla.simulation.check;
+
+import static dev.flotilla.simulation.world.Protobufs.parse;
+
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.QueryResult;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rebuilds the cluster's state from the log of {@code meta}, and checks each change of it: a move
+ * is decided once, a slot is in one move at most, and only a committed move changes the table.
+ */
+public final class MetaChecker implements CommandChecker {
+  private final Marks marks;
+  private final SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
+
+  /** The last record of every move that has begun, by id. */
+  private final Map<Long, Move> moves = new TreeMap<>();
+
+  private @Nullable ClusterState state;
+
+  public MetaChecker(Marks marks) {
+    this.marks = marks;
+  }
+
+  /** As of the newest entry that some replica has applied; null before the cluster is founded. */
+  public @Nullable ClusterState state() {
+    return state;
+  }
+
+  /** Null when no move has this id. */
+  public @Nullable Move move(long id) {
+    return moves.get(id);
+  }
+
+  public boolean isRemoved(int group) {
+    GroupSpec spec = state == null ? null : state.specs().get(group);
+    return spec != null && spec.getState() == GroupState.GROUP_STATE_REMOVED;
+  }
+
+  @Override
+  public void applied(CommittedEntry entry, List<byte[]> results) {
+    for (int i = 0; i < results.size(); i++) {
+      CommandResult result = parse(CommandResult.parser(), results.get(i));
+      // The answer to a retry has the revision of the first attempt.
+      if (result.getTxn().getSucceeded()
+          && (state == null || result.getRevision() > state.revision())) {
+        write(parse(Command.parser(), entry.commands().get(i)), result.getRevision());
+      }
+    }
+  }
+
+  private void write(Command command, long revision) {
+    for (RequestOp op : command.getTxn().getSuccessList()) {
+      if (op.hasRequestPut()) {
+        entries.put(
+            op.getRequestPut().getKey().toStringUtf8(),
+            new MetaCopy.Entry(op.getRequestPut().getValue(), revision));
+      } else {
+        entries.remove(op.getRequestDeleteRange().getKey().toStringUtf8());
+      }
+    }
+    ClusterState before = state;
+    ClusterState after = ClusterState.of(new MetaCopy(revision, entries)).orElseThrow();
+    state = after;
+    if (before != null) {
+      checkTable(before, after, checkMoves(before, after));
+      checkGroups(before, after);
+    }
+  }
+
+  /** Returns the move that this change commits, if any. */
+  private @Nullable Move checkMoves(ClusterState before, ClusterState after) {
+    Move committed = null;
+    BitSet moving = new BitSet();
+    for (Move move : after.moves().values()) {
+      marks.hitIf(move.getProblem().contains("clocks"), Mark.MOVE_WAITED_FOR_CLOCKS);
+      marks.hitIf(move.getProblem().contains("faster than"), Mark.BUSY_MOVE_GIVEN_UP);
+      if (move.getPhase() == MovePhase.MOVE_PHASE_WAITING) {
+        continue;
+      }
+      for (int slot : move.getSlotsList()) {
+        require(!moving.get(slot), "a slot is in one move at most", "slot " + slot, after);
+        moving.set(slot);
+      }
+      boolean copying = move.getPhase() == MovePhase.MOVE_PHASE_COPYING;
+      long id = copying ? after.revisionOf(StateKeys.MOVES + move.getSource()) : move.getId();
+      Move last = moves.put(id, move);
+      if (last == null ? copying : last.getPhase() == move.getPhase()) {
+        marks.hitIf(moving.cardinality() > move.getSlotsCount(), Mark.PARALLEL_MOVES);
+        continue;
+      }
+      require(
+          last != null && last.getPhase() == MovePhase.MOVE_PHASE_COPYING,
+          "a move is decided once",
+          "move " + id,
+          after);
+      if (move.getPhase() == MovePhase.MOVE_PHASE_COMMITTED) {
+        committed = move;
+      }
+      marks.hit(
+          move.getPhase() == MovePhase.MOVE_PHASE_COMMITTED
+              ? Mark.MOVE_COMMITTED
+              : Mark.MOVE_ABORTED);
+    }
+    before
+        .moves()
+        .forEach((source, move) -> {
+          Move next = after.moves().get(source);
+          require(
+              move.getPhase() != MovePhase.MOVE_PHASE_COPYING
+                  || (next != null && next.getPhase() != MovePhase.MOVE_PHASE_WAITING),
+              "a move is decided once",
+              "the move from g" + source + " has ended without a decision",
+              after);
+        });
+    return committed;
+  }
+
+  private static void checkTable(
+      ClusterState before, ClusterState after, @Nullable Move committed) {
+    String rule = "only a committed move changes the table";
+    if (committed == null) {
+      require(
+          before.revisionOf(StateKeys.SLOTS) == after.revisionOf(StateKeys.SLOTS),
+          rule,
+          "no move",
+          after);
+      return;
+    }
+    List<Integer> owners = new ArrayList<>(before.slots().owners());
+    for (int slot : committed.getSlotsList()) {
+      require(
+          owners.set(slot, committed.getTarget()) == committed.getSource(),
+          rule,
+          "slot " + slot + " was not the source's",
+          after);
+    }
+    require(owners.equals(after.slots().owners()), rule, "other slots have changed", after);
+    long epoch = after.slots().epoch();
+    require(
+        epoch > before.slots().epoch()
+            && after.slots().epochOf(committed.getSource()) == epoch
+            && after.slots().epochOf(committed.getTarget()) == epoch,
+        "epochs never go back",
+        "epoch " + epoch,
+        after);
+  }
+
+  private void checkGroups(ClusterState before, ClusterState after) {
+    before
+        .specs()
+        .forEach((id, was) -> {
+          GroupSpec spec = Objects.requireNonNull(after.specs().get(id));
+          if (was.getState() == GroupState.GROUP_STATE_REMOVED) {
+            require(isRemoved(id), "the id of a group is used once", "g" + id, after);
+          } else if (isRemoved(id)) {
+            marks.hit(
+                after.slots().groupEpochs().containsKey(id)
+                    ? Mark.GROUP_REMOVED
+                    : Mark.EMPTY_GROUP_REMOVED);
+          } else if (spec.getState() == GroupState.GROUP_STATE_ACTIVE) {
+            marks.hitIf(was.getState() == GroupState.GROUP_STATE_FOUNDING, Mark.GROUP_ADDED);
+            marks.hitIf(was.getState() == GroupState.GROUP_STATE_DRAINING, Mark.REMOVAL_REVERSED);
+            marks.hitIf(was.getWeight() != spec.getWeight(), Mark.WEIGHT_CHANGED);
+            marks.hitIf(
+                id == Topology.META && was.hasReplicaMove() && !spec.hasReplicaMove(),
+                Mark.META_REPLICA_MOVED);
+          }
+          require(
+              !isRemoved(id)
+                  || (after.slots().slotCount(id) == 0
+                      && after.moves().values().stream()
+                          .noneMatch(move -> move.getSource() == id || move.getTarget() == id)),
+              "a removed group has no slots",
+              "g" + id,
+              after);
+        });
+    marks.hitIf(after.addresses().size() < before.addresses().size(), Mark.NODE_REMOVED);
+  }
+
+  private static void require(boolean holds, String rule, String detail, ClusterState state) {
+    if (!holds) {
+      throw new Violation(rule, detail + " at revision " + state.revision() + " of meta");
+    }
+  }
+
+  @Override
+  public void queried(int node, long index, byte[] query, byte[] result) {
+    long revision = parse(QueryResult.parser(), result).getRevision();
+    if (state != null && revision > state.revision()) {
+      throw new Violation(
+          "no replica is ahead of the log", "meta on n" + node + " is at " + revision);
+    }
+  }
+}

@@ -1,0 +1,175 @@
+package dev.flotilla.simulation.control;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.control.move.MoveSettings;
+import dev.flotilla.control.placement.NodeChoice;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.Genesis;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.kv.v1.Survey;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/** Runs the control plane in every node process, and tells when it has nothing left to do. */
+public final class ControlPlane {
+  private final World world;
+  private final MetaChecker meta;
+  private final Genesis genesis;
+  private final MoveSettings moveSettings;
+  private final StepInterceptor steps;
+  private final Operator operator;
+  private final Map<Integer, SimulatedNodeControl> nodes = new TreeMap<>();
+
+  public ControlPlane(World world, MetaChecker meta, Settings settings) {
+    this.world = world;
+    this.meta = meta;
+    Topology topology = world.topology();
+    this.genesis =
+        new Genesis(
+            topology.layout(),
+            topology.ring(),
+            settings,
+            world.hosts().stream().map(host -> node(host.id())).toList());
+    this.moveSettings = moveSettings(world.randomStream(21_001, 0));
+    this.steps = new StepInterceptor(world, meta);
+    this.operator = new Operator(world, meta);
+    world.onStart(this::started);
+  }
+
+  /** Moves have many slots, most of them empty, so that a change of the ring takes few moves. */
+  private static MoveSettings moveSettings(SplittableRandom random) {
+    return new MoveSettings(
+        1_024 << random.nextInt(3),
+        2L << 10 << random.nextInt(6),
+        1 + random.nextInt(4),
+        128 << 10 << random.nextInt(3),
+        random.nextInt(3) * 512,
+        500 + random.nextInt(501),
+        16L << 10 << random.nextInt(8),
+        2_000L << random.nextInt(5),
+        MoveSettings.DEFAULT.freezeLimit());
+  }
+
+  static NodeSpec node(int id) {
+    return NodeSpec.newBuilder()
+        .setId(id)
+        .setName("n" + id)
+        .setAddress(Topology.address(id))
+        .build();
+  }
+
+  private void started(Host host) {
+    SimulatedNodeControl before = nodes.get(host.id());
+    SimulatedNodeControl node =
+        new SimulatedNodeControl(
+            this, world, host, before == null ? genesis.layout() : before.layout());
+    nodes.put(host.id(), node);
+    node.start();
+  }
+
+  Genesis genesis() {
+    return genesis;
+  }
+
+  MoveSettings moveSettings() {
+    return moveSettings;
+  }
+
+  public StepInterceptor steps() {
+    return steps;
+  }
+
+  public Operator operator() {
+    return operator;
+  }
+
+  /**
+   * Starts a second driver on a node, as if it still took itself for the leader of {@code meta}.
+   */
+  public void startExtraDriver(int node) {
+    Optional.ofNullable(nodes.get(node)).ifPresent(SimulatedNodeControl::startExtraDriver);
+  }
+
+  public void stopExtraDrivers() {
+    nodes.values().forEach(SimulatedNodeControl::stopExtraDriver);
+  }
+
+  /** What keeps the cluster from being as its operator wants it; empty once it is. */
+  public List<String> missing() {
+    ClusterState state = meta.state();
+    if (state == null || operator.isBusy()) {
+      return List.of(state == null ? "the cluster is not founded" : "the operator waits");
+    }
+    List<String> missing = new ArrayList<>();
+    for (Move move : state.moves().values()) {
+      missing.add("a move is open: " + Protobufs.oneLine(move.toBuilder().clearSlots().build()));
+    }
+    if (missing.isEmpty() && !state.slots().owners().equals(state.wantedSlots().owners())) {
+      missing.add("the table differs from the ring");
+    }
+    for (GroupSpec spec : state.specs().values()) {
+      SortedSet<Integer> members = NodeChoice.nodesOf(state, spec.getId());
+      if (spec.hasReplicaMove()
+          || spec.getState() == GroupState.GROUP_STATE_FOUNDING
+          || spec.getState() == GroupState.GROUP_STATE_DRAINING) {
+        missing.add("a group is changing: " + Protobufs.oneLine(spec));
+      } else if (!members.equals(world.hostsOf(spec.getId()))) {
+        missing.add(
+            "g%d has the members %s, and replicas on %s"
+                .formatted(spec.getId(), members, world.hostsOf(spec.getId())));
+      }
+    }
+    state.nodes().values().stream()
+        .filter(node -> node.getState() == NodeState.NODE_STATE_DRAINING)
+        .forEach(node -> missing.add(node.getName() + " is draining"));
+    return missing;
+  }
+
+  /** Checks that no group has kept a record of a slot that the table gives to another. */
+  public void checkTrimmed() {
+    SlotTable slots = Objects.requireNonNull(meta.state()).slots();
+    for (int group : world.groups()) {
+      Host leader = world.leader(group);
+      StateMachine machine = leader == null ? null : leader.stateMachine(group);
+      if (machine == null || world.isKeyspace(group)) {
+        continue;
+      }
+      Survey.Builder survey = Survey.newBuilder();
+      IntStream.range(0, Slots.COUNT)
+          .filter(slot -> slots.groupOf(slot) != group)
+          .forEach(survey::addSlots);
+      do {
+        byte[] query = MoveQuery.newBuilder().setSurvey(survey).build().toByteArray();
+        MoveResult found = Protobufs.parse(MoveResult.parser(), machine.queryOwn(query, 0));
+        if (found.getStatus() != MoveStatus.MOVE_STATUS_OK || found.getSizesCount() > 0) {
+          throw new Violation(
+              "moved slots are deleted", "g" + group + ": " + Protobufs.oneLine(found));
+        }
+        survey.setFrom(found.getNext());
+      } while (!survey.getFrom().isEmpty());
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package dev.flotilla.simulation.control;
+
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.ChangeResult;
+import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes the cluster through the real {@link ClusterOperations} of a balancer. Each order has a
+ * number that selects among the groups and nodes which exist at that moment.
+ */
+public final class Operator {
+  private static final int MAX_WEIGHT = 3;
+  private static final int MAX_ADDED_GROUPS = 4;
+  private static final int REPLICAS = 3;
+
+  private record Order(RouterProcess process, CompletableFuture<?> done) {}
+
+  private final World world;
+  private final MetaChecker meta;
+  private final List<Order> orders = new ArrayList<>();
+  private int added;
+
+  /** The only node that is ever drained, so that its replicas always have a place; 0 = none yet. */
+  private int drained;
+
+  Operator(World world, MetaChecker meta) {
+    this.world = world;
+    this.meta = meta;
+  }
+
+  boolean isBusy() {
+    return orders.stream().anyMatch(order -> !order.done().isDone() && !order.process().hasEnded());
+  }
+
+  /** Adds a group of the kind {@code kv}. An odd number brings a draining group back instead. */
+  public void addGroup(int number) {
+    Optional<GroupSpec> draining =
+        groups().filter(spec -> spec.getState() == GroupState.GROUP_STATE_DRAINING).findFirst();
+    if (number % 2 == 1 && draining.isPresent()) {
+      order(operations ->
+          operations.addGroup(NewGroup.named(draining.get().getName()), ChangeOptions.DEFAULT));
+    } else {
+      add("kv");
+    }
+  }
+
+  /** Adds a group of the kind {@code mvcc}, which stays empty. */
+  public void addEmptyGroup() {
+    add("mvcc");
+  }
+
+  private void add(String kind) {
+    if (added < MAX_ADDED_GROUPS) {
+      NewGroup group = new NewGroup("g" + (10 + ++added), kind, 0, List.of());
+      order(operations -> operations.addGroup(group, ChangeOptions.DEFAULT));
+    }
+  }
+
+  /** Removes a group; 0 selects the newest. */
+  public void removeGroup(int number) {
+    pick(groups(), number)
+        .ifPresent(
+            name -> order(operations -> operations.removeGroup(name, true, ChangeOptions.DEFAULT)));
+  }
+
+  public void weighGroup(int number) {
+    pick(groups().filter(spec -> spec.getWeight() > 0), number / MAX_WEIGHT)
+        .ifPresent(name ->
+            order(operations ->
+                operations.setWeight(name, 1 + number % MAX_WEIGHT, ChangeOptions.DEFAULT)));
+  }
+
+  public void drainNode(int node) {
+    if (world.topology().nodes() > REPLICAS) {
+      drained = drained == 0 ? node : drained;
+      order(operations -> operations.removeNode("n" + drained, ChangeOptions.DEFAULT));
+    }
+  }
+
+  public void resumeNode() {
+    order(operations -> operations.resumeNode("n" + drained, ChangeOptions.DEFAULT));
+  }
+
+  /** The groups that may be changed. The workload needs the first keyspace. */
+  private Stream<GroupSpec> groups() {
+    return Optional.ofNullable(meta.state()).stream()
+        .flatMap(state -> state.specs().values().stream())
+        .filter(spec -> spec.getId() < Topology.KEYSPACE && !meta.isRemoved(spec.getId()));
+  }
+
+  private static Optional<String> pick(Stream<GroupSpec> groups, int number) {
+    List<String> names = groups.map(GroupSpec::getName).toList().reversed();
+    return names.isEmpty() ? Optional.empty() : Optional.of(names.get(number % names.size()));
+  }
+
+  private void order(Function<ClusterOperations, CompletableFuture<ChangeResult>> change) {
+    RouterProcess process = world.balancers().getFirst().process();
+    ClusterOperations operations =
+        new ClusterOperations(
+            StateStore.in(process.meta()),
+            new SimulatedNodeCalls(world, process),
+            () -> world.timeline().nowNanos() / 1_000_000);
+    orders.add(new Order(process, change.apply(operations).whenComplete(this::answered)));
+  }
+
+  private void answered(@Nullable ChangeResult result, @Nullable Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    world.trace().note(0, result != null ? result.summary() : String.valueOf(cause));
+    world.marks().hitIf(cause instanceof RefusedChange, Mark.CHANGE_REFUSED);
+    if (cause != null && !(cause instanceof RefusedChange || cause instanceof MetaException)) {
+      world.report(new Violation("a change is made or refused", cause.toString(), cause));
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package dev.flotilla.simulation.control;
+
+import dev.flotilla.control.NodeCalls;
+import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
+import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.raft.node.NodeRuntime;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.SimulatedNetwork;
+import dev.flotilla.simulation.world.World;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** The admin calls of one process to the nodes, over the simulated network. */
+record SimulatedNodeCalls(World world, RouterProcess caller) implements NodeCalls {
+  private static final long STATUS_TIMEOUT_NANOS = 1_000_000_000L;
+  private static final long KEEP_ALIVE_NANOS = 500_000_000L;
+
+  @Override
+  public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
+    CompletableFuture<Optional<NodeStatus>> answer =
+        call(
+            node,
+            (runtime, reply) -> {
+              var _ = runtime.status(false).thenAccept(reply);
+            });
+    caller.after(STATUS_TIMEOUT_NANOS, () -> answer.complete(Optional.empty()));
+    return answer;
+  }
+
+  @Override
+  public CompletableFuture<Optional<ChangeMembersProgress>> changeMembers(
+      int node, String address, ChangeMembersRequest request) {
+    return call(
+        node,
+        (runtime, reply) ->
+            runtime.changeMembers(
+                request,
+                progress -> {
+                  switch (progress.getStage()) {
+                    case CHANGE_STAGE_DONE, CHANGE_STAGE_NOT_APPLIED, CHANGE_STAGE_UNKNOWN ->
+                        reply.accept(progress);
+                    default -> {}
+                  }
+                }));
+  }
+
+  private <T> CompletableFuture<Optional<T>> call(
+      int node, BiConsumer<NodeRuntime, Consumer<T>> serve) {
+    CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
+    Runnable fail = () -> caller.execute(() -> answer.complete(Optional.empty()));
+    Host host = world.host(node);
+    int generation = host.startCount();
+    SimulatedNetwork network = world.network();
+    int from = caller.endpoint();
+    Consumer<T> reply =
+        value ->
+            network.sendConnected(
+                node, from, () -> caller.execute(() -> answer.complete(Optional.of(value))), fail);
+    network.sendConnected(
+        from,
+        node,
+        () -> {
+          if (host.isUp() && host.startCount() == generation) {
+            serve.accept(host.runtime(), reply);
+          } else {
+            fail.run();
+          }
+        },
+        fail);
+    keepAlive(host, generation, network.cutCount(), answer, fail);
+    return answer;
+  }
+
+  /** Fails a call whose node has ended, or of which a partition may have swallowed a message. */
+  private void keepAlive(
+      Host host, int generation, long cuts, CompletableFuture<?> answer, Runnable fail) {
+    SimulatedNetwork network = world.network();
+    boolean cut =
+        network.isCut(caller.endpoint(), host.id()) || network.isCut(host.id(), caller.endpoint());
+    caller.after(
+        KEEP_ALIVE_NANOS,
+        () -> {
+          if (cut
+              || network.cutCount() != cuts
+              || !host.isUp()
+              || host.startCount() != generation) {
+            fail.run();
+          } else if (!answer.isDone()) {
+            keepAlive(host, generation, cuts, answer, fail);
+          }
+        });
+  }
+}

@@ -1,0 +1,168 @@
+package dev.flotilla.simulation.control;
+
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.driver.Driver;
+import dev.flotilla.control.driver.NodeAgent;
+import dev.flotilla.control.driver.ReplicaPlan;
+import dev.flotilla.control.move.MoveListener;
+import dev.flotilla.control.move.MoveOptions;
+import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.raft.node.NodeRuntime;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.World;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The control plane of one node process: the real {@link NodeAgent}, wired as the server wires it.
+ */
+final class SimulatedNodeControl implements NodeAgent.Node {
+  private static final long REGISTER_AGAIN_NANOS = 200_000_000L;
+
+  private final ControlPlane plane;
+  private final World world;
+  private final Host host;
+  private final NodeRuntime runtime;
+  private final RouterProcess process;
+  private final StateStore store;
+  private final NodeAgent agent;
+  private @Nullable ClusterState state;
+
+  /** A driver that runs whether or not this node leads {@code meta}. */
+  private @Nullable Driver extraDriver;
+
+  /**
+   * @param saved the last layout that the node's previous process knew
+   */
+  SimulatedNodeControl(ControlPlane plane, World world, Host host, Layout saved) {
+    this.plane = plane;
+    this.world = world;
+    this.host = host;
+    this.runtime = host.runtime();
+    this.process = host.openRouter(saved);
+    this.store = StateStore.in(process.meta());
+    this.agent =
+        new NodeAgent(this, Topology.META, new TreeSet<>(), store, process.environment(), process);
+  }
+
+  void start() {
+    runtime
+        .events()
+        .follow(event -> {
+          if (NodeAgent.isWokenBy(event)) {
+            process.execute(agent::wake);
+          }
+        });
+    var _ =
+        process
+            .meta()
+            .follow(
+                StateKeys.PREFIX,
+                copy -> process.execute(() -> ClusterState.of(copy).ifPresent(this::learn)));
+    process.execute(agent::wake);
+  }
+
+  Layout layout() {
+    return process.router().layout();
+  }
+
+  private void learn(ClusterState next) {
+    if (state == null) {
+      register();
+    }
+    state = next;
+    Router router = process.router();
+    router.learn(
+        new Layout(
+            World.CLUSTER,
+            next.slots(),
+            next.groups().values().stream().map(Layout::view).toList(),
+            next.level(),
+            next.movesAllowed()));
+    next.groups().forEach((id, group) -> router.learn(id, group.getMembers()));
+    runtime.setRegisteredAddresses(next.addresses());
+    agent.update(next);
+    if (extraDriver != null) {
+      extraDriver.update(next);
+    }
+  }
+
+  private void register() {
+    NodeSpec self =
+        ControlPlane.node(host.id()).toBuilder().setIncarnation(runtime.incarnation()).build();
+    var _ =
+        new ClusterOperations(
+                store, new SimulatedNodeCalls(world, process), host.clock()::wallMillis)
+            .register(self)
+            .whenComplete((_, failure) -> {
+              if (failure != null && !(failure.getCause() instanceof RefusedChange)) {
+                process.after(REGISTER_AGAIN_NANOS, this::register);
+              }
+            });
+  }
+
+  void startExtraDriver() {
+    if (extraDriver == null && state != null && !process.hasEnded()) {
+      world.marks().hitIf(world.leader(Topology.META) != null, Mark.TWO_DRIVERS);
+      extraDriver = newDriver();
+      extraDriver.update(state);
+    }
+  }
+
+  void stopExtraDriver() {
+    if (extraDriver != null) {
+      extraDriver.close();
+      extraDriver = null;
+    }
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> status() {
+    return runtime.status(false);
+  }
+
+  @Override
+  public Set<Integer> storedGroups() {
+    return runtime.storedGroups();
+  }
+
+  @Override
+  public CompletableFuture<?> open(ReplicaPlan.Open replica, ClusterState known) {
+    return host.replicas().open(replica);
+  }
+
+  @Override
+  public CompletableFuture<?> delete(ReplicaPlan.Delete replica) {
+    return host.replicas().delete(replica);
+  }
+
+  @Override
+  public CompletableFuture<?> found() {
+    return process.meta().commit(plane.genesis().found());
+  }
+
+  @Override
+  public Driver newDriver() {
+    StepInterceptor steps = plane.steps();
+    return new Driver(
+        steps.wrap(store, process),
+        steps.wrap(new RouterGroupCalls(process.router()), process),
+        new SimulatedNodeCalls(world, process),
+        process.environment(),
+        process,
+        new MoveOptions(host.clock()::wallMillis, plane.moveSettings(), MoveListener.NONE));
+  }
+}

@@ -1,0 +1,199 @@
+package dev.flotilla.simulation.control;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands between all drivers and the groups. It lets faults strike at a chosen step of a move, and
+ * drops, delays and replays steps.
+ */
+public final class StepInterceptor {
+  private static final long MAX_DELAY_NANOS = 600_000_000L;
+  private static final long MAX_REPLAY_NANOS = 3_000_000_000L;
+
+  /** The ways in which a step is disturbed. */
+  private enum Trouble {
+    REQUEST_LOST,
+    ANSWER_LOST,
+    REQUEST_LATE,
+    ANSWER_LATE,
+    OVERTAKEN,
+    REPLAYED
+  }
+
+  private record Trigger(Step step, boolean answered, Consumer<Move> action) {}
+
+  private final World world;
+  private final MetaChecker meta;
+  private final SplittableRandom random;
+  private final List<Trigger> triggers = new ArrayList<>();
+  private int troublePercent;
+  private boolean healed;
+
+  StepInterceptor(World world, MetaChecker meta) {
+    this.world = world;
+    this.meta = meta;
+    this.random = world.randomStream(21_000, 0);
+  }
+
+  /**
+   * Runs an action once, at the next such step of any move.
+   *
+   * @param answered whether the action follows the step's answer. Otherwise the step is on its way
+   */
+  public void atNext(Step step, boolean answered, Consumer<Move> action) {
+    triggers.add(new Trigger(step, answered, action));
+  }
+
+  /** Sets the share of the steps that are disturbed. */
+  public void setTroublePercent(int percent) {
+    troublePercent = percent;
+  }
+
+  /** Ends all trouble, and cancels the replays that are still to come. */
+  public void heal() {
+    healed = true;
+    troublePercent = 0;
+    triggers.clear();
+  }
+
+  GroupCalls wrap(GroupCalls calls, RouterProcess process) {
+    return new GroupCalls() {
+      @Override
+      public CompletableFuture<ByteString> command(
+          int group, ByteString command, long timeoutNanos) {
+        MoveCommand step = Protobufs.parse(MoveCommand.parser(), command);
+        return send(
+            Step.of(step),
+            meta.move(step.getMoveId()),
+            process,
+            () -> calls.command(group, command, timeoutNanos));
+      }
+
+      @Override
+      public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
+        MoveQuery step = Protobufs.parse(MoveQuery.parser(), query);
+        Move move = step.hasExport() ? meta.move(step.getMoveId()) : null;
+        return send(Step.EXPORT, move, process, () -> calls.query(group, query, timeoutNanos));
+      }
+    };
+  }
+
+  StateStore wrap(StateStore store, RouterProcess process) {
+    return new StateStore() {
+      @Override
+      public CompletableFuture<ClusterState> read() {
+        return store.read();
+      }
+
+      @Override
+      public CompletableFuture<OptionalLong> commit(StateChange change) {
+        Move move = moveIn(change);
+        boolean begins = move != null && move.getPhase() == MovePhase.MOVE_PHASE_COPYING;
+        return send(begins ? Step.BEGIN : Step.DECIDE, move, process, () -> store.commit(change));
+      }
+    };
+  }
+
+  private static @Nullable Move moveIn(StateChange change) {
+    return change.toTransaction().toProto().getSuccessList().stream()
+        .map(RequestOp::getRequestPut)
+        .filter(put -> put.getKey().toStringUtf8().startsWith(StateKeys.MOVES))
+        .map(put -> Protobufs.parse(Move.parser(), put.getValue()))
+        .filter(move -> move.getPhase() != MovePhase.MOVE_PHASE_WAITING)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * @param move null for a call that is no step, which is passed on untouched
+   */
+  private <T> CompletableFuture<T> send(
+      Step step, @Nullable Move move, RouterProcess process, Supplier<CompletableFuture<T>> call) {
+    if (move == null) {
+      return call.get();
+    }
+    world.trace().event(process.endpoint(), "move " + step, move.getSource(), move.getTarget(), 0);
+    fire(step, false, move);
+    Supplier<CompletableFuture<T>> watched =
+        () ->
+            call.get()
+                .thenApply(answer -> {
+                  fire(step, true, move);
+                  return answer;
+                });
+    // A move has many pages, and would never reach its other steps if they were hit as often.
+    int odds = step == Step.EXPORT || step == Step.IMPORT ? 1_000 : 100;
+    return random.nextInt(odds) < troublePercent ? disturb(process, watched) : watched.get();
+  }
+
+  private <T> CompletableFuture<T> disturb(
+      RouterProcess process, Supplier<CompletableFuture<T>> call) {
+    CompletableFuture<Boolean> later = new CompletableFuture<>();
+    process.after(random.nextLong(MAX_DELAY_NANOS), () -> later.complete(true));
+    return switch (Trouble.values()[random.nextInt(Trouble.values().length)]) {
+      case REQUEST_LOST -> later.thenCompose(_ -> lost());
+      case ANSWER_LOST -> call.get().thenCompose(_ -> later).thenCompose(_ -> lost());
+      case REQUEST_LATE -> later.thenCompose(_ -> call.get());
+      case ANSWER_LATE -> call.get().thenCombine(later, (answer, _) -> answer);
+      case OVERTAKEN -> {
+        replay(process, call);
+        yield lost();
+      }
+      case REPLAYED -> {
+        replay(process, call);
+        yield call.get();
+      }
+    };
+  }
+
+  private <T> CompletableFuture<T> lost() {
+    world.marks().hit(Mark.STEP_DROPPED);
+    return CompletableFuture.failedFuture(new MetaException(true, "no answer"));
+  }
+
+  private void replay(RouterProcess process, Supplier<? extends CompletableFuture<?>> call) {
+    process.after(
+        random.nextLong(MAX_REPLAY_NANOS),
+        () -> {
+          if (!healed) {
+            world.marks().hit(Mark.STEP_REPLAYED);
+            var _ = call.get();
+          }
+        });
+  }
+
+  private void fire(Step step, boolean answered, Move move) {
+    for (int i = 0; i < triggers.size(); i++) {
+      if (triggers.get(i).step() == step && triggers.get(i).answered() == answered) {
+        Consumer<Move> action = triggers.remove(i).action();
+        // No process may end inside one of its own callbacks.
+        world.timeline().after(0, () -> action.accept(move));
+        return;
+      }
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package dev.flotilla.simulation.faults;
+
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.simulation.control.ControlPlane;
+import dev.flotilla.simulation.control.Operator;
+import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.StepInterceptor;
+import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Injects the faults that need a control plane. Many of them wait for a step of a move. */
+public final class ControlFaults {
+  /** Sends many writes to one of a move's slots, for a time in milliseconds. */
+  @FunctionalInterface
+  public interface Saturation {
+    void start(Move move, int millis);
+  }
+
+  private final World world;
+  private final ControlPlane plane;
+  private final Saturation saturation;
+
+  /** Ends the skews that last. */
+  private final List<Runnable> skews = new ArrayList<>();
+
+  public ControlFaults(World world, ControlPlane plane, Saturation saturation) {
+    this.world = world;
+    this.plane = plane;
+    this.saturation = saturation;
+  }
+
+  void inject(Fault fault, Host host, Nemesis nemesis) {
+    Operator operator = plane.operator();
+    StepInterceptor steps = plane.steps();
+    switch (fault.kind()) {
+      case ADD_GROUP -> operator.addGroup(fault.amount());
+      case ADD_EMPTY_GROUP -> operator.addEmptyGroup();
+      case REMOVE_GROUP -> operator.removeGroup(fault.amount());
+      case WEIGH_GROUP -> operator.weighGroup(fault.amount());
+      case DRAIN_NODE -> {
+        operator.drainNode(host.id());
+        if (fault.amount() == 1) {
+          nemesis.later(fault, operator::resumeNode);
+        }
+      }
+      case KILL_AT_STEP, ISOLATE_AT_STEP, POWER_LOSS_AT_STEP, ANSWERS_LOST_AT_STEP -> {
+        StepTarget target = StepTarget.of(fault.amount());
+        steps.atNext(
+            target.step(),
+            target.answered(),
+            move ->
+                nemesis
+                    .unlessStopped(() -> strike(fault, target, target.group(move), nemesis))
+                    .run());
+      }
+      case FULL_TARGET ->
+          steps.atNext(
+              Step.IMPORT,
+              true,
+              move -> {
+                world.marks().hit(Mark.TARGET_DISK_FULL);
+                onAllNodes(Kind.DISK_FULL, fault, move.getTarget(), nemesis);
+              });
+      case STEP_TROUBLE -> {
+        steps.setTroublePercent(fault.amount());
+        nemesis.later(fault, () -> steps.setTroublePercent(0));
+      }
+      case SECOND_DRIVER -> {
+        plane.startExtraDriver(host.id());
+        nemesis.later(fault, plane::stopExtraDrivers);
+      }
+      case CLOCK_SKEW -> skew(fault, nemesis);
+      case SATURATED_SLOT ->
+          steps.atNext(Step.BEGIN, false, move -> saturation.start(move, fault.forMillis()));
+      default -> throw new IllegalArgumentException(fault + " needs no control plane");
+    }
+  }
+
+  private void strike(Fault fault, StepTarget target, int group, Nemesis nemesis) {
+    switch (fault.kind()) {
+      case POWER_LOSS_AT_STEP -> {
+        world.marks().hitIf(target.step() == Step.TRIM, Mark.POWER_LOST_IN_TRIM);
+        onAllNodes(Kind.POWER_LOSS, fault, group, nemesis);
+      }
+      case ANSWERS_LOST_AT_STEP ->
+          world
+              .balancers()
+              .forEach(balancer ->
+                  world.hostsOf(group).forEach(node -> nemesis.cutFor(fault, node, balancer.id())));
+      default -> {
+        world
+            .marks()
+            .hit(
+                switch (target.side()) {
+                  case SOURCE -> Mark.SOURCE_LEADER_HIT_AT_STEP;
+                  case TARGET -> Mark.TARGET_LEADER_HIT_AT_STEP;
+                  case META -> Mark.META_LEADER_HIT_AT_STEP;
+                });
+        Kind kind = fault.kind() == Kind.KILL_AT_STEP ? Kind.KILL : Kind.ISOLATE;
+        nemesis.inject(new Fault(kind, fault.atMillis(), fault.forMillis(), 0, group, 0));
+      }
+    }
+  }
+
+  private void onAllNodes(Kind kind, Fault cause, int group, Nemesis nemesis) {
+    for (int node : List.copyOf(world.hostsOf(group))) {
+      nemesis
+          .unlessStopped(() ->
+              nemesis.inject(new Fault(kind, cause.atMillis(), cause.forMillis(), node, group, 0)))
+          .run();
+    }
+  }
+
+  /** A group's time follows a quorum of its nodes, so groups on other nodes are not affected. */
+  private void skew(Fault fault, Nemesis nemesis) {
+    List<Integer> hosts = List.copyOf(world.hostsOf(fault.group()));
+    List<HostClock> clocks =
+        hosts.stream().limit(hosts.size() / 2 + 1).map(node -> world.host(node).clock()).toList();
+    clocks.forEach(clock -> clock.jumpWall(fault.amount()));
+    Runnable undo = () -> clocks.forEach(clock -> clock.jumpWall(-fault.amount()));
+    skews.add(undo);
+    nemesis.later(
+        fault,
+        () -> {
+          skews.remove(undo);
+          undo.run();
+        });
+  }
+
+  void heal() {
+    plane.steps().heal();
+    plane.stopExtraDrivers();
+    skews.forEach(Runnable::run);
+  }
+}

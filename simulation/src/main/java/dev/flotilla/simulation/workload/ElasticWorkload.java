@@ -1,0 +1,148 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.simulation.check.CommandChecker;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MvccCommandChecker;
+import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.World;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/**
+ * The clients of a cluster whose slots move: those of both kinds of group, and lists, watches and
+ * late retries across groups.
+ */
+public final class ElasticWorkload extends Workload {
+
+  private static final int SATURATING_WRITERS = 4;
+  private static final int MAX_SATURATING_WRITES = 400;
+
+  private final MetaChecker meta;
+  private final KvWorkload kv;
+  private final MvccWorkload mvcc;
+  private final List<SequentialClient> clients = new ArrayList<>();
+  private final KeyWatchClient watch;
+  private int saturatingWrites;
+
+  public ElasticWorkload(World world, WorkloadPlan plan, MetaChecker meta) {
+    super(world);
+    this.meta = meta;
+    kv = new KvWorkload(world, plan, meta);
+    boolean hasKeyspace = world.groups().contains(Topology.KEYSPACE);
+    mvcc =
+        new MvccWorkload(
+            world,
+            plan.resized(hasKeyspace ? 1 : 0, plan.operations()),
+            hasKeyspace ? List.of(Topology.KEYSPACE) : List.of());
+    SplittableRandom random = world.randomStream(9_900, 0);
+    clients.addAll(kv.clients());
+    clients.addAll(mvcc.clients());
+    clients.add(new ListClient(world, plan, kv, random.split()));
+    clients.add(new OldListClient(world, plan, kv.keys, random.split()));
+    clients.add(new StrayReader(world, plan, meta, random.split()));
+    clients.add(new LateRetryClient(world, plan, random.split()));
+    watchers.addAll(mvcc.watchers);
+    watch = new KeyWatchClient(world, kv.keys, random.split());
+  }
+
+  @Override
+  List<SequentialClient> clients() {
+    return clients;
+  }
+
+  @Override
+  public CommandChecker checker(int group) {
+    if (group == Topology.META) {
+      return meta;
+    }
+    if (group == Topology.KEYSPACE) {
+      return mvcc.checker(group);
+    }
+    return world.isKeyspace(group)
+        ? new MvccCommandChecker(group, world.marks())
+        : kv.checker(group);
+  }
+
+  @Override
+  public void start() {
+    super.start();
+    watch.connect();
+  }
+
+  /** Writes to one slot of a move without a pause. The writes are not in the checked history. */
+  public void saturate(Move move, int millis) {
+    BitSet slots = new BitSet();
+    move.getSlotsList().forEach(slots::set);
+    String tag =
+        IntStream.iterate(0, i -> i + 1)
+            .mapToObj(i -> "{" + i + "}")
+            .filter(text -> slots.get(Slots.of(Operations.bytes(text))))
+            .findFirst()
+            .orElseThrow();
+    long untilNanos = world.timeline().nowNanos() + TimeUnit.MILLISECONDS.toNanos(millis);
+    for (int i = 0; i < SATURATING_WRITERS; i++) {
+      saturate(tag, move.getSource(), untilNanos);
+    }
+  }
+
+  private void saturate(String tag, int source, long untilNanos) {
+    if (world.timeline().nowNanos() > untilNanos || ++saturatingWrites > MAX_SATURATING_WRITES) {
+      return;
+    }
+    byte[] key = Operations.bytes("hot" + tag + saturatingWrites % 16);
+    RouterProcess process = world.balancers().getLast().process();
+    var _ =
+        process
+            .router()
+            .execute(
+                new KvRequest.Put(key, new byte[100], Precondition.NONE, 0), CallOptions.DEFAULT)
+            .thenAccept(answer -> {
+              world
+                  .marks()
+                  .hitIf(
+                      answer instanceof KvAnswer.Written && answer.group() != source,
+                      Mark.SATURATED_SLOT_MOVED);
+              process.execute(() -> saturate(tag, source, untilNanos));
+            });
+  }
+
+  @Override
+  Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
+    return kv.burstWrite(balancer, number, random);
+  }
+
+  @Override
+  public void beginFinalRead() {
+    kv.beginFinalRead();
+    mvcc.beginFinalRead();
+    watch.stay();
+  }
+
+  @Override
+  public boolean isFinalReadComplete() {
+    return kv.isFinalReadComplete() && mvcc.isFinalReadComplete() && watch.hasCaughtUp();
+  }
+
+  @Override
+  public String finalReadProgress() {
+    return kv.finalReadProgress() + "; " + mvcc.finalReadProgress() + "; " + watch;
+  }
+
+  @Override
+  public int checkHistory() {
+    return kv.checkHistory() + mvcc.checkHistory();
+  }
+}

@@ -1,0 +1,186 @@
+package dev.flotilla.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.DirectFeeds;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.history.KeyWatches;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.check.KeyHistory.Change;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/**
+ * Watches the checked keys of all groups through the real {@link KeyWatches}, and now and then
+ * resumes at its position through another balancer. Each key's changes must arrive once and in
+ * order, unless the watch says that it has missed some.
+ */
+final class KeyWatchClient implements KeyWatch.Listener {
+  private static final String RULE = "a watch has each change of a key once, in order";
+  private static final long POLL_MILLIS = 100;
+  private static final int RESUME_EVERY_POLLS = 8;
+  private static final int MAX_AWAY_MILLIS = 700;
+
+  private final World world;
+  private final KeyHistory history;
+  private final SplittableRandom random;
+
+  /** By key: how many of its changes are behind this watch. */
+  private final Map<ByteString, Integer> seen = new TreeMap<>(RangeOrder.BYTES);
+
+  private Optional<WatchPosition> position = Optional.empty();
+
+  /** Whether the watch has told where it began. Until then a key's first change may be any. */
+  private boolean begun;
+
+  private boolean staying;
+
+  KeyWatchClient(World world, KeyHistory history, SplittableRandom random) {
+    this.world = world;
+    this.history = history;
+    this.random = random;
+  }
+
+  void connect() {
+    RouterProcess process =
+        world.balancers().get(random.nextInt(world.balancers().size())).process();
+    Router router = process.router();
+    TaskLoop loop = new TaskLoop(process, process.environment());
+    KeyWatches watches =
+        new KeyWatches(
+            router,
+            router,
+            new DirectFeeds(router, loop, CallOptions.DEFAULT),
+            loop,
+            CallOptions.DEFAULT);
+    world.marks().hitIf(position.isPresent(), Mark.WATCH_RESUMED);
+    KeyWatch watch = watches.watch(KeyInterval.ofPrefix(KeyHistory.CHECKED), position, this);
+    watch.start();
+    poll(
+        process,
+        () -> {
+          watch.close();
+          watches.close();
+        });
+  }
+
+  private void poll(RouterProcess process, Runnable close) {
+    world.afterMillis(
+        POLL_MILLIS,
+        () -> {
+          if (process.hasEnded() || (!staying && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
+            close.run();
+            world.afterMillis(1 + random.nextInt(MAX_AWAY_MILLIS), this::connect);
+          } else {
+            poll(process, close);
+          }
+        });
+  }
+
+  /** Does not leave its balancer any more. */
+  void stay() {
+    staying = true;
+  }
+
+  boolean hasCaughtUp() {
+    return begun
+        && history.byKey().entrySet().stream()
+            .allMatch(key -> seen.getOrDefault(key.getKey(), 0) == key.getValue().size());
+  }
+
+  @Override
+  public String toString() {
+    return "a watch at " + position;
+  }
+
+  @Override
+  public boolean isReady() {
+    return true;
+  }
+
+  @Override
+  public void changed(List<Event> events, WatchPosition next) {
+    position = Optional.of(next);
+    events.forEach(event -> world.check(() -> check(event)));
+  }
+
+  private void check(Event event) {
+    ByteString key = event.getKv().getKey();
+    Event compared = event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build();
+    List<Change> changes = history.byKey().getOrDefault(key, List.of());
+    int due =
+        begun || seen.containsKey(key)
+            ? seen.getOrDefault(key, 0)
+            : changes.stream().map(Change::event).toList().indexOf(compared);
+    if (due < 0 || due >= changes.size() || !changes.get(due).event().equals(compared)) {
+      throw new Violation(
+          RULE,
+          "{%s} is not change %d of %d"
+              .formatted(Protobufs.oneLine(event), due + 1, changes.size()));
+    }
+    world
+        .marks()
+        .hitIf(
+            due > 0 && changes.get(due - 1).group() != changes.get(due).group(),
+            Mark.WATCH_FOLLOWED_KEY);
+    seen.put(key, due + 1);
+  }
+
+  @Override
+  public void reached(WatchPosition next) {
+    position = Optional.of(next);
+    history
+        .byKey()
+        .forEach((key, changes) -> {
+          int before = countBefore(changes, next);
+          if (!begun) {
+            seen.putIfAbsent(key, before);
+          } else if (before != seen.getOrDefault(key, 0)) {
+            world.report(
+                new Violation(
+                    RULE,
+                    "%s: %s is after %d changes, and %s came"
+                        .formatted(key.toStringUtf8(), next, before, seen.get(key))));
+          }
+        });
+    begun = true;
+  }
+
+  @Override
+  public void missed(WatchPosition next) {
+    world.marks().hit(Mark.WATCH_MISSED_CHANGES);
+    seen.clear();
+    begun = false;
+    reached(next);
+  }
+
+  /** The number of changes up to the last one that is before the position. */
+  private static int countBefore(List<Change> changes, WatchPosition position) {
+    int count = changes.size();
+    while (count > 0
+        && changes.get(count - 1).index()
+            >= position.entries().getOrDefault(changes.get(count - 1).group(), 0L)) {
+      count--;
+    }
+    return count;
+  }
+
+  @Override
+  public void ended() {
+    world.report(new Violation("a watch lasts until it is closed", toString()));
+  }
+}

@@ -1,0 +1,42 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.World;
+import java.util.SplittableRandom;
+
+/**
+ * Repeats its earlier commands long after their answers, when their slots may be in another group.
+ * {@link KvCommandChecker} checks that they get the same answers and have no second effect.
+ */
+final class LateRetryClient extends SequentialClient {
+  private static final int KEYS = 12;
+
+  /** By key: the number of its last command. */
+  private final long[] numbers = new long[KEYS];
+
+  private final long id;
+  private long seq;
+
+  LateRetryClient(World world, WorkloadPlan plan, SplittableRandom random) {
+    super(world, plan, random);
+    this.id = random.nextLong() | 1;
+  }
+
+  @Override
+  void begin() {
+    int key = random.nextInt(KEYS);
+    if (numbers[key] == 0 || random.nextInt(4) == 0) {
+      numbers[key] = ++seq;
+    }
+    KvRequest add = new KvRequest.Add(Operations.bytes("retried-" + key), 1, 0, Long.MAX_VALUE, 0);
+    Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
+    var _ =
+        balancer
+            .router()
+            .execute(
+                add, new CallOptions(0, new CallOptions.CallerIdentity(0, id, numbers[key], 0)));
+    think();
+  }
+}

@@ -1,0 +1,86 @@
+package dev.flotilla.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/** Lists the checked keys of all groups, page by page, through the real {@link MergingScan}. */
+final class ListClient extends SequentialClient {
+  private static final KeyInterval ALL = KeyInterval.ofPrefix(KeyHistory.CHECKED);
+  private static final CallOptions OPTIONS = new CallOptions(2_000_000_000L, null);
+  private static final long TIMEOUT_MILLIS = 3_000;
+
+  private final KvWorkload kv;
+  private final SortedMap<ByteString, ByteString> listed = new TreeMap<>(RangeOrder.BYTES);
+  private long since;
+  private long activations;
+
+  ListClient(World world, WorkloadPlan plan, KvWorkload kv, SplittableRandom random) {
+    super(world, plan, random);
+    this.kv = kv;
+  }
+
+  @Override
+  void begin() {
+    busy = true;
+    listed.clear();
+    since = kv.keys.count();
+    activations = kv.owners.activations();
+    readPage(ALL, 3 + random.nextInt(2 * plan.keys()));
+  }
+
+  private void readPage(KeyInterval range, int limit) {
+    Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
+    RouterEnvironment environment = balancer.process().environment();
+    MergingScan scan =
+        new MergingScan(balancer.router(), environment.ticker(), environment.timer());
+    balancer.<KvAnswer>call(
+        reply -> {
+          var _ = scan.page(new KvRequest.Scan(range, limit, true), OPTIONS).thenAccept(reply);
+        },
+        TIMEOUT_MILLIS,
+        answer -> world.check(() -> answered(answer, limit)),
+        this::end);
+  }
+
+  private void answered(KvAnswer answer, int limit) {
+    if (!(answer instanceof KvAnswer.Keys page)) {
+      marks.hit(Mark.COMMAND_REFUSED);
+      end();
+      return;
+    }
+    for (KvAnswer.Key key : page.keys()) {
+      if (!listed.tailMap(key.name()).isEmpty()) {
+        throw new Violation("a list has each key once, in order", key.name().toStringUtf8());
+      }
+      listed.put(key.name(), Objects.requireNonNull(key.value()));
+    }
+    ByteString next = page.next();
+    if (next != null) {
+      readPage(ALL.startingAt(next), limit);
+      return;
+    }
+    marks.hitIf(kv.owners.activations() > activations, Mark.LIST_ACROSS_MOVE);
+    kv.keys.checkList(listed, since);
+    end();
+  }
+
+  private void end() {
+    busy = false;
+    think();
+  }
+}

@@ -1,0 +1,85 @@
+package dev.flotilla.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/**
+ * Lists keys as a client of release 0.1 does: it asks the groups of the cluster file, and knows
+ * nothing of moves. Its list must be right, or be refused.
+ */
+final class OldListClient extends SequentialClient {
+  private static final Request LIST =
+      Request.newBuilder()
+          .setQuery(
+              Query.newBuilder()
+                  .setList(
+                      dev.flotilla.proto.kv.v1.List.newBuilder()
+                          .setFrom(KeyHistory.CHECKED)
+                          .setTo(KeyInterval.afterPrefix(KeyHistory.CHECKED))
+                          .setLimit(1_000)
+                          .setMaxBytes(1 << 20)
+                          .setMaxValueBytes(1 << 20))
+                  .build()
+                  .toByteString())
+          .setTimeoutMillis(500)
+          .build();
+  private static final int ATTEMPTS = 4;
+
+  private static final int PAUSE_MILLIS = 200;
+
+  private final KeyHistory history;
+  private final List<GroupRequests> groups;
+
+  OldListClient(World world, WorkloadPlan plan, KeyHistory history, SplittableRandom random) {
+    super(world, plan, random);
+    this.history = history;
+    this.groups =
+        world.topology().ring().stream()
+            .map(group -> new GroupRequests(world, group.id(), random.split()))
+            .toList();
+  }
+
+  @Override
+  void begin() {
+    list(0, new TreeMap<>(RangeOrder.BYTES), history.count());
+  }
+
+  private void list(int position, Map<ByteString, ByteString> listed, long since) {
+    if (position == groups.size()) {
+      marks.hit(Mark.OLD_CLIENT_LISTED);
+      world.check(() -> history.checkList(listed, since));
+      world.afterMillis(PAUSE_MILLIS, this::think);
+      return;
+    }
+    groups
+        .get(position)
+        .send(
+            LIST,
+            ATTEMPTS,
+            reply -> {
+              QueryResult page =
+                  reply == null ? null : Protobufs.parse(QueryResult.parser(), reply.getResult());
+              if (page != null && page.getStatus() == Status.STATUS_OK) {
+                page.getKeysList().forEach(key -> listed.put(key.getKey(), key.getValue()));
+                list(position + 1, listed, since);
+              } else if (page != null && page.getMessage().contains("update the client")) {
+                marks.hit(Mark.OLD_CLIENT_REFUSED);
+              } else {
+                think();
+              }
+            });
+  }
+}

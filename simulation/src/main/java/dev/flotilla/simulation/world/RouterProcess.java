@@ -1,0 +1,154 @@
+package dev.flotilla.simulation.world;
+
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Request;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * The real router of one process, a balancer or a node, with the process's simulated connections
+ * and timers. Nothing is called back while the process is suspended, or after it has ended.
+ */
+public final class RouterProcess implements Executor {
+  /** A suspension may be cut short, so a waiting task looks again after this time. */
+  private static final long SUSPENDED_POLL_NANOS = 20_000_000L;
+
+  private final class Links implements NodeConnections {
+    private final Map<Integer, BalancerLink> byNode = new TreeMap<>();
+
+    @Override
+    public BalancerLink to(int node) {
+      return byNode.computeIfAbsent(node, _ -> new BalancerLink(world, RouterProcess.this, node));
+    }
+
+    @Override
+    public void setAddresses(Map<Integer, String> addresses) {
+      addresses.forEach((node, address) -> {
+        if (!address.equals(Topology.address(node))) {
+          throw new Violation(
+              "balancers know where the nodes are",
+              "%s looks for n%d at %s".formatted(Trace.name(endpoint), node, address));
+        }
+        to(node);
+      });
+      byNode.forEach((node, link) -> link.setWanted(addresses.containsKey(node)));
+    }
+
+    @Override
+    public void close() {
+      byNode.values().forEach(BalancerLink::close);
+    }
+  }
+
+  private final World world;
+  private final int endpoint;
+  private final Links links = new Links();
+  private final RouterEnvironment environment;
+  private final Router router;
+  private boolean ended;
+
+  RouterProcess(
+      World world,
+      int endpoint,
+      Layout layout,
+      RouterEnvironment.Ticker ticker,
+      SplittableRandom random) {
+    this.world = world;
+    this.endpoint = endpoint;
+    this.environment = new RouterEnvironment(ticker, this::after, random);
+    this.router =
+        new Router(
+            layout,
+            links,
+            environment,
+            RouterOptions.defaults(),
+            new RouterEvents() {
+              @Override
+              public void retried(int group, RetryReason reason) {
+                world.marks().hit(Mark.RETRIED);
+              }
+            });
+  }
+
+  public int endpoint() {
+    return endpoint;
+  }
+
+  public Router router() {
+    return router;
+  }
+
+  public RouterEnvironment environment() {
+    return environment;
+  }
+
+  /** The group {@code meta}, which the cluster must have. */
+  public MetaStore meta() {
+    return MetaStore.of(router.groups(), router, environment).orElseThrow();
+  }
+
+  public boolean hasEnded() {
+    return ended;
+  }
+
+  /** Runs the task as an event of its own. */
+  @Override
+  public void execute(Runnable task) {
+    after(0, task);
+  }
+
+  public RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
+    boolean[] cancelled = new boolean[1];
+    world
+        .timeline()
+        .after(
+            delayNanos,
+            () ->
+                whenRunning(() -> {
+                  if (!cancelled[0]) {
+                    task.run();
+                  }
+                }));
+    return () -> cancelled[0] = true;
+  }
+
+  /** Runs the task at once, unless the process is suspended or has ended. */
+  void whenRunning(Runnable task) {
+    if (ended) {
+      return;
+    }
+    if (Topology.isNode(endpoint)
+        && world.host(endpoint).pausedUntilNanos() > world.timeline().nowNanos()) {
+      after(SUSPENDED_POLL_NANOS, task);
+    } else {
+      task.run();
+    }
+  }
+
+  void send(int node, Request.Builder request, Consumer<Reply> onReply) {
+    links.to(node).send(request, onReply);
+  }
+
+  void connectionLost(int node) {
+    BalancerLink link = links.byNode.get(node);
+    if (link != null) {
+      link.reset();
+    }
+  }
+
+  void end() {
+    ended = true;
+    links.close();
+  }
+}

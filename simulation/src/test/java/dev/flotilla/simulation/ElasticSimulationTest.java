@@ -1,0 +1,135 @@
+package dev.flotilla.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.faults.StepTarget;
+import dev.flotilla.simulation.faults.StepTarget.Side;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
+
+/** Clusters with {@code meta} and the control plane, whose groups and nodes come and go. */
+class ElasticSimulationTest {
+  /** These runs take several times as long as those of {@link SimulationTest}. */
+  private static final int SEEDS = Math.max(1, (SimulationTest.SEEDS - 30) / 7);
+
+  /** With fewer, a mark that is not hit says nothing. */
+  private static final int SEEDS_FOR_ALL_MARKS = 36;
+
+  private static final int CHANGE_MILLIS = 1_500;
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  @Test
+  void everythingHoldsAndEverythingHappensOverManySeeds() {
+    Marks marks = SimulationTest.run(Profile.ELASTIC, SEEDS);
+    assertThat(marks.count(Mark.MOVE_COMMITTED)).isPositive();
+    if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
+      assertThat(marks.hits().keySet())
+          .containsAll(Stream.of(Mark.values()).filter(Mark::isOfControlPlane).toList());
+    }
+  }
+
+  @Test
+  void aClusterGainsAndLosesAnEmptyGroupUnderLoad() {
+    Marks marks = addAndRemove(Kind.ADD_EMPTY_GROUP).marks();
+
+    assertThat(marks.count(Mark.EMPTY_GROUP_REMOVED)).isEqualTo(1);
+    assertThat(marks.count(Mark.MOVE_COMMITTED)).isZero();
+  }
+
+  @Test
+  void slotsMoveToANewGroupAndBackAndNoClientNotices() {
+    Marks marks = addAndRemove(Kind.ADD_GROUP).marks();
+
+    assertThat(marks.hits())
+        .containsKeys(
+            Mark.GROUP_REMOVED,
+            Mark.SLOT_MOVED_BACK,
+            Mark.WATCH_FOLLOWED_KEY,
+            Mark.OLD_CLIENT_REFUSED);
+    assertThat(marks.count(Mark.MOVE_ABORTED)).isZero();
+  }
+
+  private static RunResult addAndRemove(Kind add) {
+    RunResult result =
+        run(
+            1,
+            new Fault(add, CHANGE_MILLIS, 0, 0, 0, 0),
+            new Fault(Kind.REMOVE_GROUP, 3_500, 0, 0, 0, 0));
+    assertThat(result.operations()).isGreaterThan(100);
+    assertThat(result.marks().hits())
+        .containsEntry(Mark.GROUP_ADDED, 1L)
+        .containsEntry(Mark.REPLICA_DELETED, 3L)
+        .doesNotContainKeys(
+            Mark.NODE_RESTARTED,
+            Mark.COMMAND_REFUSED,
+            Mark.COMMAND_UNKNOWN,
+            Mark.WATCH_MISSED_CHANGES);
+    return result;
+  }
+
+  /** Each run takes the three leaders in turn, so that all of them are hit at the step. */
+  @Tag("slow")
+  @ParameterizedTest
+  @EnumSource(Step.class)
+  void aMoveEndsWhenItsLeadersAreLostAtAStep(Step step) {
+    List<Fault> faults = new ArrayList<>();
+    faults.add(new Fault(Kind.ADD_GROUP, CHANGE_MILLIS, 0, 0, 0, 0));
+    faults.add(new Fault(Kind.WEIGH_GROUP, 4_000, 0, 0, 0, 2));
+    if (step == Step.ABORT) {
+      StepTarget frozen = new StepTarget(Step.FREEZE, true, Side.TARGET);
+      faults.addAll(
+          Collections.nCopies(
+              3, new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 400, 0, 0, frozen.amount())));
+    }
+    for (Side side : Side.values()) {
+      int turn = step.ordinal() + side.ordinal();
+      Kind kind = turn % 2 == 0 ? Kind.KILL_AT_STEP : Kind.ISOLATE_AT_STEP;
+      faults.add(
+          new Fault(
+              kind, CHANGE_MILLIS, 900, 0, 0, new StepTarget(step, turn % 4 < 2, side).amount()));
+    }
+
+    assertThat(run(1 + step.ordinal(), faults.toArray(Fault[]::new)).marks().hits())
+        .containsKeys(
+            Mark.SOURCE_LEADER_HIT_AT_STEP,
+            Mark.TARGET_LEADER_HIT_AT_STEP,
+            Mark.META_LEADER_HIT_AT_STEP,
+            Mark.MOVE_COMMITTED);
+  }
+
+  /** Runs a seed's cluster on a good network, with these faults only. */
+  private static RunResult run(long seed, Fault... faults) {
+    Scenario scenario =
+        Scenarios.draw(seed, Profile.ELASTIC)
+            .withLinks(LinkConditions.CALM)
+            .withFaults(List.of(faults));
+    // A client that numbers its own commands reuses a number now and then, and is refused.
+    RunResult result =
+        Simulation.run(
+            scenario.withWorkload(new WorkloadPlan(3, 400, 20, 50, 40, 20, 0, 0, 20, 8)));
+    assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.ELASTIC)).isTrue();
+    return result;
+  }
+}
