@@ -106,8 +106,8 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     }
   }
 
-  void closeRevoked(Credentials credentials) {
-    connections.values().forEach(credentials::closeIfRevoked);
+  void closeInvalid(Credentials credentials) {
+    connections.values().forEach(credentials::closeIfInvalid);
   }
 
   /** Connections closed because there were too many. */

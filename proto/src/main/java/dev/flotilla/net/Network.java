@@ -141,8 +141,8 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * A view of this network that uses mutual TLS. Connections close soon after their certificate is
-   * revoked. Close either the view or the original; the caller owns the credentials.
+   * A view of this network that uses mutual TLS. Connections close soon after their certificate
+   * expires or is revoked. Close either the view or the original; the caller owns the credentials.
    *
    * @param identity null = plain text
    */
@@ -150,9 +150,9 @@ public final class Network implements AutoCloseable {
     if (identity == null) {
       return this;
     }
-    identity.whileRevoked(() -> {
-      connectionLimit.closeRevoked(identity);
-      dialed.forEach(identity::closeIfRevoked);
+    identity.onCheck(() -> {
+      connectionLimit.closeInvalid(identity);
+      dialed.forEach(identity::closeIfInvalid);
     });
     return new Network(this, identity);
   }

@@ -1,5 +1,10 @@
 package dev.flotilla.tls;
 
+import javax.net.ssl.SSLPeerUnverifiedException;
+import java.util.Arrays;
+import java.time.InstantSource;
+import io.netty.util.AttributeKey;
+import io.netty.util.Attribute;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
@@ -42,8 +47,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The certificate, key and trusted authorities of a process, reloaded every two seconds. New
- * connections use the new certificates; open ones stay unless their certificate is revoked.
- * Inconsistent files, as during a rotation, are ignored.
+ * connections use the new certificates; open ones stay until their certificate expires or is
+ * revoked. Inconsistent files, as during a rotation, are ignored.
  */
 public final class Credentials implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Credentials.class);
@@ -65,7 +70,12 @@ public final class Credentials implements AutoCloseable {
    */
   private static final int SESSION_SECONDS = 1;
 
+  /** When the peer's certificate expires. Kept, because reading a session's chain is slow. */
+  private static final AttributeKey<Instant> PEER_EXPIRES =
+      AttributeKey.valueOf(Credentials.class, "peer-expires");
+
   private final CertificateFiles files;
+  private final InstantSource clock;
   private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
   private final AdvancedTlsX509TrustManager trust;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -77,7 +87,9 @@ public final class Credentials implements AutoCloseable {
   private long generations;
   private String problem = "";
 
-  private Credentials(CertificateFiles files) throws IOException, GeneralSecurityException {
+  private Credentials(CertificateFiles files, InstantSource clock)
+      throws IOException, GeneralSecurityException {
+    this.clock = clock;
     this.files = files;
     this.current = CertificateSet.read(files);
     this.trust =
@@ -101,8 +113,15 @@ public final class Credentials implements AutoCloseable {
    * @throws IOException naming the file and what is wrong with it
    */
   public static Credentials load(CertificateFiles files) throws IOException {
+    return load(files, InstantSource.system());
+  }
+
+  /**
+   * @param clock decides when open connections have outlived their certificates
+   */
+  public static Credentials load(CertificateFiles files, InstantSource clock) throws IOException {
     try {
-      Credentials loaded = new Credentials(files);
+      Credentials loaded = new Credentials(files, clock);
       loaded.reader.start();
       return loaded;
     } catch (GeneralSecurityException e) {
@@ -124,6 +143,7 @@ public final class Credentials implements AutoCloseable {
       while (true) {
         Thread.sleep(RELOAD_INTERVAL); // how soon new files are seen
         reload();
+        listeners.forEach(Runnable::run);
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
@@ -146,9 +166,6 @@ public final class Credentials implements AutoCloseable {
             found.authorities().size(),
             found.revoked().size());
       }
-      if (!found.revoked().isEmpty()) {
-        listeners.forEach(Runnable::run);
-      }
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       String text = String.valueOf(e.getMessage());
       if (!text.equals(problem)) {
@@ -159,10 +176,10 @@ public final class Credentials implements AutoCloseable {
   }
 
   /**
-   * @param listener called every two seconds while certificates are revoked, on a thread that may
-   *     block; passes its connections to {@link #closeIfRevoked}
+   * @param listener called every two seconds, on a thread that may block; passes its connections to
+   *     {@link #closeIfInvalid}
    */
-  public void whileRevoked(Runnable listener) {
+  public void onCheck(Runnable listener) {
     listeners.add(listener);
   }
 
@@ -188,14 +205,38 @@ public final class Credentials implements AutoCloseable {
     return CertificateIdentity.certificate(session).map(current::isRevoked).orElse(false);
   }
 
-  /** Closes the connection if the peer's certificate is revoked. */
-  public void closeIfRevoked(Channel connection) {
+  /** Closes the connection if the peer's certificate has expired or is revoked. */
+  public void closeIfInvalid(Channel connection) {
     SslHandler tls = connection.pipeline().get(SslHandler.class);
     ChannelHandlerContext first = connection.pipeline().firstContext();
-    if (tls != null && first != null && isRevoked(tls.engine().getSession())) {
-      log.warn("event=revoked-connection-closed remote={}", connection.remoteAddress());
+    if (tls == null || first == null || !tls.handshakeFuture().isSuccess()) {
+      return;
+    }
+    SSLSession session = tls.engine().getSession();
+    Attribute<Instant> expires = connection.attr(PEER_EXPIRES);
+    if (expires.get() == null) {
+      expires.set(peerExpires(session));
+    }
+    boolean expired = clock.instant().isAfter(expires.get());
+    if (expired || (!current.revoked().isEmpty() && isRevoked(session))) {
+      log.warn(
+          "event={}-connection-closed remote={}",
+          expired ? "expired" : "revoked",
+          connection.remoteAddress());
       // Bypass the HTTP/2 handler, which would wait for its streams to end.
       first.close();
+    }
+  }
+
+  /** When the first certificate of the peer's chain expires. */
+  private static Instant peerExpires(SSLSession session) {
+    try {
+      return Arrays.stream(session.getPeerCertificates())
+          .map(certificate -> ((X509Certificate) certificate).getNotAfter().toInstant())
+          .min(Comparator.naturalOrder())
+          .orElse(Instant.MAX);
+    } catch (SSLPeerUnverifiedException e) {
+      return Instant.MAX; // the peer has shown none
     }
   }
 

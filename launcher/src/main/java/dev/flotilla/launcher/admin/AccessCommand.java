@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.launcher.cluster.ClusterConnection;
+import java.time.Duration;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.data.ClientOptions;
@@ -89,10 +91,29 @@ public final class AccessCommand implements Callable<Integer> {
       name = "enable",
       description = {
         "Requires a token for all requests, and prints one for the superuser root.",
-        "If root's token is lost, run it again with another valid token."
+        "If root's token is lost, see flotilla access recover."
       })
   int enable(@Mixin ClientOptions options) {
     return change(options, "Access is enabled.", Json.object("action", "enable"));
+  }
+
+  @Command(
+      name = "recover",
+      description = {
+        "Prints a new token for root when all of them are lost, and enables access control.",
+        "It needs no token: it talks to the nodes, with the admin certificate if they have TLS."
+      })
+  int recover(@Mixin ClusterOptions options) {
+    try (ClusterConnection cluster = options.connect(Duration.ofSeconds(3), false)) {
+      String token = AccessRecovery.newRootToken(cluster);
+      options.print(
+          terminal,
+          Json.object("enabled", true, "token", token),
+          "root has a new token, which is shown only now:",
+          "  export FLOTILLA_TOKEN=" + token,
+          "To end the lost one: flotilla access end-old-tokens root");
+      return ExitCode.DONE;
+    }
   }
 
   @Command(name = "disable", description = "Turns access control off.")

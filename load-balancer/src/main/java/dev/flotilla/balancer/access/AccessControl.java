@@ -77,6 +77,13 @@ public final class AccessControl {
    * also accepted as the password. Fails like {@link #hash}.
    */
   public CompletableFuture<Optional<String>> logIn(String name, String password) {
+    CompletableFuture<Void> keys = awaitKeys(password);
+    return keys == null
+        ? logInNow(name, password)
+        : keys.thenCompose(_ -> logInNow(name, password));
+  }
+
+  private CompletableFuture<Optional<String>> logInNow(String name, String password) {
     if (identifyToken(rules(), password).filter(who -> who.user().equals(name)).isPresent()) {
       return CompletableFuture.completedFuture(Optional.of(password));
     }
@@ -97,9 +104,25 @@ public final class AccessControl {
     if (authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
       return identifyBasic(rules, authorization.substring(BASIC.length()));
     }
+    return identifyToken(rules, bareToken(authorization));
+  }
+
+  private static String bareToken(String authorization) {
     boolean bearer = authorization.regionMatches(true, 0, BEARER, 0, BEARER.length());
-    String token = bearer ? authorization.substring(BEARER.length()) : authorization;
-    return identifyToken(rules, token.strip());
+    return (bearer ? authorization.substring(BEARER.length()) : authorization).strip();
+  }
+
+  /**
+   * Call it before {@link #identify}: a JSON Web Token may be signed with a key that its issuer has
+   * only just published.
+   *
+   * @return completes, never exceptionally, when the issuer's keys have been read again; null when
+   *     there is nothing to wait for
+   */
+  public @Nullable CompletableFuture<Void> awaitKeys(String authorization) {
+    return jwt == null || !authorization.contains(".")
+        ? null
+        : jwt.awaitKeys(bareToken(authorization));
   }
 
   private Optional<Principal> identifyToken(AccessRules rules, String token) {

@@ -96,7 +96,7 @@ public final class AccessRules {
     // Explicit roles take precedence: a certificate's name may match an unrelated user.
     return principal.roles().isEmpty()
         ? permissions.getOrDefault(principal.user(), Permissions.NONE)
-        : of(principal.roles(), 0);
+        : of(principal.roles(), principal.operationsPerSecond());
   }
 
   private Permissions of(Set<String> names, int operationsPerSecond) {

@@ -1,5 +1,8 @@
 package dev.flotilla.balancer.access;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.CompletableFuture;
 import com.nimbusds.jose.jwk.JWKSet;
 import java.io.IOException;
 import java.net.URI;
@@ -12,13 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An issuer's public keys, read in the background: no request waits for the issuer, and no caller
- * can make the balancer call it. If a refresh fails, the previous keys stay in use. Thread-safe.
+ * An issuer's public keys, read in the background: periodically, and when a token has an unknown
+ * key. Callers together cause at most one read a second. If a read fails, the previous keys stay in
+ * use. Thread-safe.
  */
 public final class JwtKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(JwtKeys.class);
   private static final Duration FILE_INTERVAL = Duration.ofSeconds(1);
   private static final Duration URL_INTERVAL = Duration.ofSeconds(30);
+  private static final Duration PAUSE_ON_DEMAND = Duration.ofSeconds(1);
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final int MAX_BYTES = 1 << 20;
 
@@ -27,6 +32,13 @@ public final class JwtKeys implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("jwt-keys").factory());
   private volatile JWKSet keys = new JWKSet();
   private boolean failing;
+
+  /** Completed by the next read on demand that begins; null = none is asked for. */
+  private final AtomicReference<@Nullable CompletableFuture<Void>> nextRead =
+      new AtomicReference<>();
+
+  /** Completed when the next read on demand may begin. */
+  private volatile CompletableFuture<?> pause = CompletableFuture.completedFuture(null);
 
   private JwtKeys(URI source) {
     this.source = source;
@@ -54,6 +66,30 @@ public final class JwtKeys implements AutoCloseable {
 
   JWKSet current() {
     return keys;
+  }
+
+  /**
+   * Completes, never exceptionally, after a read that began after this call, or when the issuer has
+   * had its time. Callers wait for their turn instead of being refused, so forged tokens cannot
+   * keep a valid one out.
+   */
+  CompletableFuture<Void> refreshSoon() {
+    CompletableFuture<Void> mine = new CompletableFuture<>();
+    CompletableFuture<Void> asked = nextRead.compareAndExchange(null, mine);
+    if (asked != null) {
+      return asked;
+    }
+    var _ = pause.thenRunAsync(() -> refreshOnDemand(mine), reader);
+    return mine.completeOnTimeout(null, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void refreshOnDemand(CompletableFuture<Void> done) {
+    pause =
+        new CompletableFuture<Void>()
+            .completeOnTimeout(null, PAUSE_ON_DEMAND.toMillis(), TimeUnit.MILLISECONDS);
+    nextRead.set(null);
+    refresh();
+    done.complete(null);
   }
 
   synchronized void refresh() {

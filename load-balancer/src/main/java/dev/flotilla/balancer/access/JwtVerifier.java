@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.access;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
@@ -38,6 +40,12 @@ public final class JwtVerifier {
   /** Ignored in tokens: an unrelated group at the issuer may have the same name. */
   private static final Set<String> BUILT_IN_ROLES =
       Set.of(AccessRules.ROOT, AccessRules.EVERY_KEY, AccessRules.MONITOR);
+
+  /**
+   * Claims that are one text with blanks between the names (RFC 8693, section 4.2). Other claims
+   * are not split: a group called "shop admin" must not name the role admin.
+   */
+  private static final Pattern SCOPES = Pattern.compile("(.*[./])?(scope|scopes|scp)");
 
   /** How far the issuer's clock may be ahead. */
   private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
@@ -85,11 +93,28 @@ public final class JwtVerifier {
     }
   }
 
+  /**
+   * Reads the issuer's keys again if the token is right in all but its key, as after a rotation.
+   *
+   * @return completes when that is done; null when {@link #identify} can decide at once
+   */
+  @Nullable CompletableFuture<Void> awaitKeys(String token) {
+    if (verified.getIfPresent(token) != null) {
+      return null;
+    }
+    try {
+      verified.put(token, verify(token));
+      return null;
+    } catch (Invalid e) {
+      return e instanceof UnknownKey ? keys.refreshSoon() : null;
+    }
+  }
+
   private Principal verify(String token) throws Invalid {
     require(token.length() <= MAX_TOKEN_CHARS, "the token is too long");
     try {
       SignedJWT jwt = SignedJWT.parse(token);
-      return principal(signingKey(jwt), jwt.getJWTClaimsSet());
+      return principal(jwt, jwt.getJWTClaimsSet());
     } catch (ParseException | JOSEException | RuntimeException e) {
       throw new Invalid("the token is not a signed JWT"); // the cause may contain the token
     }
@@ -108,10 +133,10 @@ public final class JwtVerifier {
         return key;
       }
     }
-    throw new Invalid("none of the issuer's keys has signed the token");
+    throw new UnknownKey();
   }
 
-  private Principal principal(JWK key, JWTClaimsSet claims) throws Invalid {
+  private Principal principal(SignedJWT jwt, JWTClaimsSet claims) throws JOSEException, Invalid {
     require(options.issuer().equals(claims.getIssuer()), "expected iss " + options.issuer());
     require(
         claims.getAudience().contains(options.audience()), "expected aud " + options.audience());
@@ -129,11 +154,14 @@ public final class JwtVerifier {
         "the token is not valid yet");
     Set<String> roles = roles(claim(claims.getClaims(), options.rolesClaim()));
     require(!roles.isEmpty(), "expected a role in the claim " + options.rolesClaim());
+    // Last, so that a token of another issuer causes no read of the keys.
+    JWK key = signingKey(jwt);
     return new Principal(
         USER_PREFIX + subject,
         roles,
         ByteString.EMPTY,
-        () -> clock.instant().isBefore(end) && keys.current().getKeys().contains(key));
+        () -> clock.instant().isBefore(end) && keys.current().getKeys().contains(key),
+        options.operationsPerSecond());
   }
 
   /** Tries the full name before splitting at dots: some issuers use URLs as claim names. */
@@ -146,13 +174,19 @@ public final class JwtVerifier {
         : claims.get(name);
   }
 
-  private static Set<String> roles(@Nullable Object claim) {
+  private Set<String> roles(@Nullable Object claim) {
     List<?> names =
-        claim instanceof List<?> list ? list : claim == null ? List.of() : List.of(claim);
+        switch (claim) {
+          case null -> List.of();
+          case List<?> list -> list;
+          case String text when SCOPES.matcher(options.rolesClaim()).matches() ->
+              List.of(text.strip().split("\\s+"));
+          default -> List.of(claim);
+        };
     return names.stream()
         .filter(String.class::isInstance)
         .map(String.class::cast)
-        .filter(name -> !BUILT_IN_ROLES.contains(name))
+        .filter(name -> !name.isEmpty() && !BUILT_IN_ROLES.contains(name))
         .collect(Collectors.toSet());
   }
 
@@ -162,9 +196,15 @@ public final class JwtVerifier {
     }
   }
 
-  private static final class Invalid extends Exception {
+  private static class Invalid extends Exception {
     Invalid(String problem) {
       super(problem, null, false, false);
+    }
+  }
+
+  private static final class UnknownKey extends Invalid {
+    UnknownKey() {
+      super("none of the issuer's keys has signed the token");
     }
   }
 }

@@ -12,13 +12,24 @@ import java.util.function.BooleanSupplier;
  * @param credential hash of the token or password used to log in; revoking it ends access. Empty
  *     for a certificate or a JWT
  * @param validity becomes false when the credential expires, even during a call
+ * @param operationsPerSecond the rate limit that goes with {@code roles}; 0 = none
  */
 public record Principal(
-    String user, Set<String> roles, ByteString credential, BooleanSupplier validity) {
+    String user,
+    Set<String> roles,
+    ByteString credential,
+    BooleanSupplier validity,
+    int operationsPerSecond) {
   private static final BooleanSupplier ALWAYS = () -> true;
 
   public Principal {
     roles = Set.copyOf(roles);
+  }
+
+  /** A principal without a rate limit of its own. */
+  public Principal(
+      String user, Set<String> roles, ByteString credential, BooleanSupplier validity) {
+    this(user, roles, credential, validity, 0);
   }
 
   /** A principal that does not expire. */

@@ -229,6 +229,21 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Passes the gate, and begins to read the body. */
   private void admit(IncomingRequest incoming, RequestPolicy policy) {
+    CompletableFuture<Void> keys = callers.awaitKeys(incoming.head().headers(), policy.level());
+    if (keys == null) {
+      admitNow(incoming, policy);
+    } else {
+      state = State.HANDLING;
+      var _ = keys.thenRunAsync(() -> admitNow(incoming, policy), this::onLoop);
+    }
+  }
+
+  private void admitNow(IncomingRequest incoming, RequestPolicy policy) {
+    if (!channel.isActive()) {
+      return; // the caller has left while the request waited
+    }
+    state = State.RECEIVING;
+    deadlineNanos = now() + GRACE_NANOS;
     try {
       Caller caller = callers.of(incoming.head().headers(), policy.level(), incoming.path());
       // Stored first, so that the request is released if it is refused.
@@ -249,13 +264,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       IncomingRequest incoming, RequestPolicy policy) {
     CompletableFuture<WebRequest> complete = new CompletableFuture<>();
     onLoop(() -> {
-      if (!channel.isActive()) {
-        complete.completeExceptionally(HttpProblem.badRequest("the caller has disconnected"));
-        return;
-      }
       awaited = complete;
-      state = State.RECEIVING;
-      deadlineNanos = now() + GRACE_NANOS;
       admit(incoming, policy);
     });
     return complete;

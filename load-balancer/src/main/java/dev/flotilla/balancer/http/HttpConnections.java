@@ -91,7 +91,7 @@ public final class HttpConnections implements AutoCloseable {
 
     Optional.ofNullable(options.credentials())
         .ifPresent(credentials ->
-            credentials.whileRevoked(() -> connections.forEach(credentials::closeIfRevoked)));
+            credentials.onCheck(() -> connections.forEach(credentials::closeIfInvalid)));
   }
 
   void countIfRefusal(int status) {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.http;
 
+import java.util.concurrent.CompletableFuture;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
@@ -81,6 +82,15 @@ final class RequestCallers {
         403,
         "FORBIDDEN",
         "permission denied: this needs the level " + needed.name().toLowerCase(Locale.ROOT));
+  }
+
+  /** Completes when {@link #of} can decide; null = it can now. */
+  @Nullable CompletableFuture<Void> awaitKeys(HttpHeaders headers, Level needed) {
+    String credentials =
+        gate.access().rules().isOpen() || needed == Level.ANYONE ? null : credentials(headers);
+    return credentials == null || credentials.equals(lastCredentials)
+        ? null
+        : gate.access().awaitKeys(credentials);
   }
 
   private Caller connect(

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.http.ResponseEntity;
@@ -41,6 +42,10 @@ public final class LogInController {
         JsonBody.strings(request.body(), Set.of("token"), Set.of())
             .getOrDefault("token", "")
             .strip();
+    CompletableFuture<Void> keys = gate.access().awaitKeys(token);
+    if (keys != null) {
+      keys.join(); // has a timeout of its own
+    }
     // Other characters, such as a semicolon, would end the cookie's value.
     boolean known =
         token.matches("[A-Za-z0-9._-]+")

@@ -67,7 +67,8 @@ final class JwtVerifierTest {
   }
 
   private JwtVerifier verifier(String rolesClaim) {
-    return new JwtVerifier(new JwtOptions(ISSUER, "db", file.toUri(), rolesClaim), keys, () -> now);
+    return new JwtVerifier(
+        new JwtOptions(ISSUER, "db", file.toUri(), rolesClaim, 0), keys, () -> now);
   }
 
   private void publish(String text) throws IOException {
@@ -183,6 +184,14 @@ final class JwtVerifierTest {
     assertThat(verifier("realm.roles").identify(token).orElseThrow().roles()).containsExactly("a");
     assertThat(verifier(ISSUER + "/role").identify(token).orElseThrow().roles())
         .containsExactly("b");
+  }
+
+  /** A group called "shop admin" must not get the role admin. */
+  @Test
+  void onlyScopesAreSplitAtBlanks() throws Exception {
+    String token = signed(claims().claim("scp", "a b").claim("group", "shop admin"));
+    assertThat(verifier("scp").identify(token).orElseThrow().roles()).containsOnly("a", "b");
+    assertThat(verifier("group").identify(token).orElseThrow().roles()).containsOnly("shop admin");
   }
 
   @Test

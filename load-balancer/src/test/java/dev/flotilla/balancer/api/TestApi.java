@@ -62,20 +62,24 @@ final class TestApi implements AutoCloseable {
 
   /** One whose callers must log in. */
   static TestApi guarded(FakeKv kv, AccessSource access) {
+    return guarded(kv, new AccessControl(access, null));
+  }
+
+  static TestApi guarded(FakeKv kv, AccessControl access) {
     return new TestApi(kv, LIMITS, true, access, DRAIN);
   }
 
   /** One that waits this long for requests in flight when it closes. */
   static TestApi draining(FakeKv kv, Duration drain) {
-    return new TestApi(kv, LIMITS, true, AccessSource.OPEN, drain);
+    return new TestApi(kv, LIMITS, true, open(), drain);
   }
 
   private TestApi(FakeKv kv, GateLimits limits, boolean chaos) {
-    this(kv, limits, chaos, AccessSource.OPEN, DRAIN);
+    this(kv, limits, chaos, open(), DRAIN);
   }
 
   private TestApi(
-      FakeKv kv, GateLimits limits, boolean chaos, AccessSource access, Duration drain) {
+      FakeKv kv, GateLimits limits, boolean chaos, AccessControl access, Duration drain) {
     this.kv = kv;
     this.operator = new FakeOperator(kv);
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -84,7 +88,7 @@ final class TestApi implements AutoCloseable {
         new Gate(
             kv,
             limits,
-            new AccessControl(access, null),
+            access,
             new AuditTrail(AuditTrail.Options.DEFAULT, audit::add, registry),
             registry);
     OperatorServices services = chaos ? operator.services() : operator.servicesWithoutChaos();
@@ -97,6 +101,10 @@ final class TestApi implements AutoCloseable {
     } catch (IOException e) {
       throw new AssertionError("no free port", e);
     }
+  }
+
+  private static AccessControl open() {
+    return new AccessControl(AccessSource.OPEN, null);
   }
 
   /** Waits until Spring serves all that is not a direct route. */

@@ -132,7 +132,11 @@ public record ClusterConfig(
    * @param keys file or HTTPS URL of the issuer's JWK set
    */
   public record JwtSection(
-      String issuer, String audience, URI keys, @Setting("roles") String rolesClaim) {}
+      String issuer,
+      String audience,
+      URI keys,
+      @Setting("roles") String rolesClaim,
+      @Setting(value = "0", min = "0", max = "9999999") int operationsPerSecond) {}
 
   /**
    * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
@@ -175,7 +179,8 @@ public record ClusterConfig(
     public @Nullable JwtOptions jwtOptions() {
       return jwt == null
           ? null
-          : new JwtOptions(jwt.issuer, jwt.audience, jwt.keys, jwt.rolesClaim);
+          : new JwtOptions(
+              jwt.issuer, jwt.audience, jwt.keys, jwt.rolesClaim, jwt.operationsPerSecond);
     }
 
     public AuditTrail.Options auditOptions() {

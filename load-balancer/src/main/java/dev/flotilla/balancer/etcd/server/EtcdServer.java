@@ -92,7 +92,8 @@ public final class EtcdServer implements AutoCloseable {
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
-            .intercept(new Admission(gate));
+            .intercept(new Admission(gate))
+            .intercept(new AwaitJwtKeys(gate.access(), network));
     services.stream().map(SmallRequests::limit).forEach(builder::addService);
     try {
       return new EtcdServer(builder.build().start(), http, options.drain());

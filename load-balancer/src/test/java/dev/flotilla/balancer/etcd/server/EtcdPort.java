@@ -42,11 +42,15 @@ public final class EtcdPort implements AutoCloseable {
   }
 
   public EtcdPort(AccessSource access, BindableService... replacements) {
+    this(new AccessControl(access, null), replacements);
+  }
+
+  EtcdPort(AccessControl access, BindableService... replacements) {
     this.gate =
         new Gate(
             new NoGroups(),
             TestGates.LIMITS,
-            new AccessControl(access, null),
+            access,
             new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry),
             registry);
     this.services =

@@ -1,0 +1,76 @@
+package dev.flotilla.launcher.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.JvmCluster;
+import dev.flotilla.launcher.cluster.Readiness;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The way back of docs/access.md, in a cluster without TLS. */
+@Tag("slow")
+final class AccessRecoveryTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  @TempDir private Path temp;
+
+  @Test
+  void whoReachesTheNodesGetsANewRootTokenAndKeepsTheUsers() throws Exception {
+    Path data = Files.createDirectory(temp.resolve("data"));
+    ClusterConfig config =
+        new DataDirectory(data).prepare(new LocalLayout(FreePorts.base(), 1, 1), Overrides.none());
+    JvmCluster cluster =
+        JvmCluster.start(
+            config,
+            false,
+            BalancerInstance.Operator.PLAIN,
+            (_, reason, cause) -> {
+              throw new AssertionError(reason, cause);
+            });
+    try {
+      assertThat(Readiness.await(config, TIMEOUT, () -> false, _ -> {}).missing()).isEmpty();
+      String url = "http://" + config.balancer().advertise();
+      token("access", "add-user", "ann", "-c", url);
+      String lost = token("access", "enable", "-c", url);
+      assertThat(new CommandRun().run("access", "enable", "-c", url)).isNotZero();
+
+      String found = token("access", "recover", "-c", data.resolve("flotilla.yaml").toString());
+
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> new CommandRun().run("access", "-c", url, "--token-file", found) == 0);
+      CommandRun ended = new CommandRun();
+      assertThat(ended.run("access", "end-old-tokens", "root", "-c", url, "--token-file", found))
+          .isZero();
+      assertThat(new CommandRun().run("access", "-c", url, "--token-file", lost)).isNotZero();
+      CommandRun list = new CommandRun();
+      list.run("access", "-c", url, "--token-file", found);
+      assertThat(list.out()).contains("ann");
+    } finally {
+      cluster.stop(Duration.ofSeconds(10));
+    }
+  }
+
+  /** Runs a command that prints a token, and returns a file with it. */
+  private String token(String... command) throws Exception {
+    CommandRun run = new CommandRun();
+    assertThat(run.run((String.join("\n", command) + "\n-o\njson").split("\n")))
+        .as(run.err())
+        .isZero();
+    String token = Json.MAPPER.readTree(run.out()).path("token").asString();
+    return Files.writeString(temp.resolve(command[1]), token).toString();
+  }
+}

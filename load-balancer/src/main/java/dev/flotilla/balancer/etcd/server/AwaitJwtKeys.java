@@ -1,0 +1,93 @@
+package dev.flotilla.balancer.etcd.server;
+
+import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.net.Network;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCall.Listener;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delays the admission of a call whose JSON Web Token has an unknown key, until the issuer's keys
+ * have been read again.
+ */
+record AwaitJwtKeys(AccessControl access, Network network) implements ServerInterceptor {
+  private static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  @Override
+  public <Q, A> Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    String token =
+        access.rules().isOpen()
+            ? null
+            : headers.get(headers.containsKey(TOKEN) ? TOKEN : AUTHORIZATION);
+    CompletableFuture<Void> keys = token == null ? null : access.awaitKeys(token);
+    if (keys == null) {
+      return next.startCall(call, headers);
+    }
+    Delayed<Q> delayed = new Delayed<>();
+    Runnable start = () -> delayed.start(next.startCall(call, headers));
+    var _ = keys.thenRunAsync(Context.current().wrap(start), network.currentLoop());
+    return delayed;
+  }
+
+  /**
+   * Keeps a call's events until it has started. They are few, because no message arrives before the
+   * service asks for it. Runs on the call's event loop.
+   */
+  private static final class Delayed<Q> extends Listener<Q> {
+    private final Queue<Consumer<Listener<Q>>> events = new ArrayDeque<>();
+    private @Nullable Listener<Q> service;
+
+    void start(Listener<Q> started) {
+      // An event may cause the next one, which must wait its turn.
+      while (!events.isEmpty()) {
+        events.remove().accept(started);
+      }
+      service = started;
+    }
+
+    private void pass(Consumer<Listener<Q>> event) {
+      if (service == null) {
+        events.add(event);
+      } else {
+        event.accept(service);
+      }
+    }
+
+    @Override
+    public void onMessage(Q message) {
+      pass(listener -> listener.onMessage(message));
+    }
+
+    @Override
+    public void onHalfClose() {
+      pass(Listener::onHalfClose);
+    }
+
+    @Override
+    public void onCancel() {
+      pass(Listener::onCancel);
+    }
+
+    @Override
+    public void onComplete() {
+      pass(Listener::onComplete);
+    }
+
+    @Override
+    public void onReady() {
+      pass(Listener::onReady);
+    }
+  }
+}
