@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.e2e;
 
+import org.junit.jupiter.api.io.CleanupMode;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.ring.SlotTable;
@@ -48,6 +49,7 @@ class ReshardingIT {
   private static final int KEYS = LONG ? 1_000_000 : 20_000;
   private static final int CLIENTS = LONG ? 64 : 8;
   private static final Duration PATIENCE = Duration.ofMinutes(LONG ? 20 : 4);
+  private static final long STUCK_SECONDS = 90;
   private static final ChangeOptions NOW = ChangeOptions.DEFAULT;
   private static final List<String> STEPS =
       List.of("import", "freeze", "seal", "decide", "activate", "release", "trim");
@@ -58,7 +60,7 @@ class ReshardingIT {
     META
   }
 
-  @TempDir private static Path directory;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS) private static Path directory;
 
   private static TestCluster cluster;
   private static FlotillaClient client;
@@ -199,7 +201,7 @@ class ReshardingIT {
         .pollInterval(Duration.ofMillis(250))
         .until(() -> {
           clients.assertNothingFailed();
-          Overview.Progress progress = api.overview().progress();
+          Overview.Progress progress = overview().progress();
           SlotTable now = table();
           assertThat(
                   IntStream.range(0, Slots.COUNT)
@@ -214,6 +216,13 @@ class ReshardingIT {
         ran.output().lines().findFirst().orElseThrow(),
         (System.nanoTime() - beganNanos) / 1_000_000,
         clients.requests() - requests);
+  }
+
+  /** Fails with the reason when a move is stuck, long before the test's patience ends. */
+  private static Overview overview() {
+    Overview overview = api.overview();
+    assertThat(overview.progress().moves()).allMatch(move -> move.seconds() < STUCK_SECONDS);
+    return overview;
   }
 
   private static SlotTable table() throws IOException {
@@ -236,7 +245,7 @@ class ReshardingIT {
         .pollInterval(Duration.ofMillis(250))
         .until(() -> {
           clients.assertNothingFailed();
-          return api.overview().progress().done();
+          return overview().progress().done();
         });
   }
 
@@ -284,7 +293,7 @@ class ReshardingIT {
             () -> {
               String driver = cluster.awaitLeaderOf("meta");
               int group = chaos(driver, "hold-move?step=" + step).path("heldGroup").asInt(0);
-              Overview overview = api.overview();
+              Overview overview = overview();
               if (overview.progress().done()) {
                 int weight = overview.groups().getFirst().weight();
                 api.setWeight(overview.groups().getFirst().name(), weight == 1 ? 2 : 1, NOW);
