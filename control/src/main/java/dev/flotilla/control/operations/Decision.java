@@ -13,7 +13,7 @@ import java.util.List;
 record Decision(StateChange change, String summary, int slots, long bytes, List<String> nodes) {
 
   ChangeResult result(boolean dryRun) {
-    long seconds = Transfers.guessSeconds(slots, bytes);
+    long seconds = PendingSlots.guessSeconds(slots, bytes);
     return new ChangeResult(
         summary, dryRun, !dryRun && !change.isEmpty(), slots, bytes, seconds, nodes);
   }

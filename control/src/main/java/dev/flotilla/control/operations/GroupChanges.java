@@ -177,7 +177,7 @@ final class GroupChanges {
 
   private Decision decide(String summary, List<String> nodes) {
     ClusterState after = change.result();
-    Transfers transfers = Transfers.between(state.slots(), after.finalSlots(), reports);
+    PendingSlots transfers = PendingSlots.between(state.slots(), after.finalSlots(), reports);
     if (!change.isEmpty() && transfers.slots() > 0) {
       checkLeaders(transfers);
       checkDisks(after, transfers);
@@ -191,7 +191,7 @@ final class GroupChanges {
     return new Decision(change, summary, transfers.slots(), transfers.bytes(), nodes);
   }
 
-  private void checkLeaders(Transfers transfers) {
+  private void checkLeaders(PendingSlots transfers) {
     for (int group : transfers.groups()) {
       GroupSpec spec = state.specs().get(group);
       if (spec == null || spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
@@ -209,7 +209,7 @@ final class GroupChanges {
   }
 
   /** Space that a node gets back is not counted: it arrives only after the moves. */
-  private void checkDisks(ClusterState after, Transfers transfers) {
+  private void checkDisks(ClusterState after, PendingSlots transfers) {
     SortedMap<Integer, Long> needed = new TreeMap<>();
     transfers
         .bytesIn()

@@ -141,7 +141,7 @@ public record Overview(
   }
 
   private static Progress progress(ClusterState state, NodeReports reports, long nowMillis) {
-    Transfers left = Transfers.between(state.slots(), state.finalSlots(), reports);
+    PendingSlots left = PendingSlots.between(state.slots(), state.finalSlots(), reports);
     Resharding last = state.resharding().orElse(Resharding.getDefaultInstance());
     int total = Math.max(last.getSlots(), left.slots());
     int moved = total - left.slots();
@@ -158,7 +158,7 @@ public record Overview(
     long seconds =
         moved > 0 && left.slots() > 0 && elapsedMillis > 0
             ? Math.ceilDiv(elapsedMillis * left.slots(), moved * 1_000L)
-            : Transfers.guessSeconds(left.slots(), bytes);
+            : PendingSlots.guessSeconds(left.slots(), bytes);
     List<RunningMove> moves =
         state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = steps(state, reports);

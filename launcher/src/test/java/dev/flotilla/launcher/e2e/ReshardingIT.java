@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
+import dev.flotilla.balancer.operator.LocalNodes;
+import dev.flotilla.launcher.chaos.LocalCluster;
 import org.junit.jupiter.api.io.CleanupMode;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
@@ -60,7 +62,8 @@ class ReshardingIT {
     META
   }
 
-  @TempDir(cleanup = CleanupMode.ON_SUCCESS) private static Path directory;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  private static Path directory;
 
   private static TestCluster cluster;
   private static FlotillaClient client;
@@ -308,7 +311,7 @@ class ReshardingIT {
         .orElseThrow();
   }
 
-  private static void killAt(String step, Victim victim) throws IOException {
+  private static void killAt(String step, Victim victim) throws Exception {
     Held held = holdAt(step);
     String node =
         switch (victim) {
@@ -323,7 +326,7 @@ class ReshardingIT {
       }
     }
     System.out.printf("Killed %s, the leader of %s, at the step %s.%n", node, victim, step);
-    cluster.startNode(node);
+    new LocalCluster(cluster.directory()).act(LocalNodes.Action.RESTART, node);
     cluster.awaitCaughtUp();
   }
 

@@ -13,12 +13,12 @@ import java.util.TreeSet;
  *
  * @param bytesIn by group, estimated from the share of its source's slots
  */
-record Transfers(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integer> groups) {
+record PendingSlots(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integer> groups) {
   // A first guess, until the moves themselves show the rate.
   private static final long BYTES_PER_SECOND = 16L << 20;
   private static final int SLOTS_PER_SECOND = 1_000;
 
-  static Transfers between(SlotTable from, SlotTable to, NodeReports reports) {
+  static PendingSlots between(SlotTable from, SlotTable to, NodeReports reports) {
     SortedMap<Integer, Double> bytesPerSlot = new TreeMap<>();
     SortedMap<Integer, Double> arriving = new TreeMap<>();
     int slots = 0;
@@ -36,7 +36,7 @@ record Transfers(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integer>
     arriving.forEach((group, bytes) -> bytesIn.put(group, Math.round(bytes)));
     SortedSet<Integer> groups = new TreeSet<>(bytesPerSlot.keySet());
     groups.addAll(bytesIn.keySet());
-    return new Transfers(slots, bytesIn, groups);
+    return new PendingSlots(slots, bytesIn, groups);
   }
 
   long bytes() {
