@@ -24,6 +24,9 @@ import java.util.stream.Stream;
 public final class Main {
   private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
 
+  /** The commands whose output may be their log. */
+  private static final List<String> SERVERS = List.of("up", "node", "balancer");
+
   private Main() {}
 
   public static void main(String[] arguments) {
@@ -35,18 +38,22 @@ public final class Main {
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8));
+    PrintStream result = System.out;
+    Terminal terminal = Terminal.system(System.getenv());
+    if (arguments.length == 0 || !SERVERS.contains(arguments[0])) {
+      System.setOut(
+          System.err); // libraries print their warnings there, and must not spoil a result
+    }
     int code;
     try {
-      code =
-          CommandTree.execute(
-              Terminal.system(System.getenv()), utf8(arguments, Files.readAllBytes(COMMAND_LINE)));
+      code = CommandTree.execute(terminal, utf8(arguments, Files.readAllBytes(COMMAND_LINE)));
     } catch (CharacterCodingException e) {
       System.err.println("error: An argument is not UTF-8 text.");
       code = ExitCode.USAGE;
     } catch (IOException e) {
-      code = CommandTree.execute(Terminal.system(System.getenv()), arguments);
+      code = CommandTree.execute(terminal, arguments);
     }
-    System.out.flush();
+    result.flush();
     // Libraries may leave non-daemon threads behind, which would keep the JVM alive after a return.
     System.exit(output.exitCode(code));
   }

@@ -1,5 +1,7 @@
 package dev.flotilla.tls;
 
+import dev.flotilla.text.TextEncoding;
+import java.io.InputStream;
 import io.grpc.util.CertificateUtils;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -50,8 +52,8 @@ public final class Pem {
   }
 
   private static ByteArrayInputStream read(Path file) throws IOException {
-    try {
-      return new ByteArrayInputStream(Files.readAllBytes(file));
+    try (InputStream in = Files.newInputStream(file)) {
+      return new ByteArrayInputStream(TextEncoding.toUtf8(in).readAllBytes());
     } catch (NoSuchFileException e) {
       throw new IOException(file + ": there is no such file", e);
     }

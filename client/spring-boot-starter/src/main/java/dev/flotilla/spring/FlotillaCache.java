@@ -1,5 +1,12 @@
 package dev.flotilla.spring;
 
+import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.client.WriteResult;
+import dev.flotilla.client.Conditional;
+import java.util.concurrent.CompletionException;
+import java.util.Set;
+import org.apache.commons.logging.LogFactory;
+import org.apache.commons.logging.Log;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
@@ -21,8 +28,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.support.AbstractValueAdaptingCache;
 import org.springframework.core.serializer.support.SerializationDelegate;
 
-/** One cache. Reads are linearizable, so no instance sees an entry that another has evicted. */
+/**
+ * One cache. Reads are linearizable, so no instance sees an entry that another has evicted. An
+ * entry that cannot be read is a miss, and a value that is too large is not stored.
+ */
 final class FlotillaCache extends AbstractValueAdaptingCache {
+  private static final Log LOG = LogFactory.getLog(FlotillaCache.class);
+  private static final int MAX_ATTEMPTS = 1_000;
   private static final int DELETE_BATCH_SIZE = 500;
   private static final Executor BLOCKING = Thread::startVirtualThread;
 
@@ -33,13 +45,18 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   private final SerializationDelegate format;
 
   /** A monitor for each key whose value is being loaded, so that other threads wait for it. */
-  private final Map<Object, Object> loading = new ConcurrentHashMap<>();
+  private final Map<String, Object> loading = new ConcurrentHashMap<>();
+
+  private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
   FlotillaCache(
       String name, FlotillaClient client, Duration timeToLive, SerializationDelegate format) {
     super(true);
     this.name = name;
-    this.prefix = "cache/" + URLEncoder.encode(name, StandardCharsets.UTF_8) + "/";
+    this.prefix =
+        "cache/"
+            + URLEncoder.encode(CacheKeys.name(name).orElseThrow(), StandardCharsets.UTF_8)
+            + "/";
     this.client = client;
     this.timeToLive = timeToLive;
     this.format = format;
@@ -57,11 +74,22 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
 
   @Override
   protected @Nullable Object lookup(Object key) {
-    Optional<StoredValue> stored = client.get(keyOf(key));
+    return keyOf(key).flatMap(client::get).flatMap(this::read).orElse(null);
+  }
+
+  /** Empty for an entry that another version of the application wrote in another form. */
+  private Optional<Object> read(StoredValue stored) {
     try {
-      return stored.isEmpty() ? null : format.deserializeFromByteArray(stored.get().bytes());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      return Optional.of(format.deserializeFromByteArray(stored.bytes()));
+    } catch (IOException | RuntimeException | LinkageError e) {
+      warnOnce("an entry cannot be read and counts as a miss", e);
+      return Optional.empty();
+    }
+  }
+
+  private void warnOnce(String problem, Object detail) {
+    if (warnings.add(problem)) {
+      LOG.warn("Cache " + name + ": " + problem + ": " + detail);
     }
   }
 
@@ -72,13 +100,17 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     if (cached != null) {
       return (T) cached.get();
     }
-    Object monitor = loading.computeIfAbsent(key, _ -> new Object());
+    Optional<String> stored = keyOf(key);
+    if (stored.isEmpty()) {
+      return load(key, loader);
+    }
+    Object monitor = loading.computeIfAbsent(stored.get(), _ -> new Object());
     synchronized (monitor) {
       try {
         cached = get(key);
         return cached == null ? load(key, loader) : (T) cached.get();
       } finally {
-        loading.remove(key, monitor);
+        loading.remove(stored.get(), monitor);
       }
     }
   }
@@ -103,23 +135,75 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   @Override
   @SuppressWarnings("NullAway") // null only where the loader gave null
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-    return CompletableFuture.supplyAsync(() -> get(key, () -> loader.get().join()), BLOCKING);
+    CompletableFuture<T> result = new CompletableFuture<>();
+    BLOCKING.execute(() -> {
+      try {
+        result.complete(get(key, () -> loader.get().join()));
+      } catch (ValueRetrievalException e) {
+        Throwable failure = e.getCause();
+        result.completeExceptionally(
+            failure instanceof CompletionException && failure.getCause() != null
+                ? failure.getCause()
+                : failure);
+      } catch (RuntimeException | Error e) {
+        result.completeExceptionally(e);
+      }
+    });
+    return result;
   }
 
   @Override
   public void put(Object key, @Nullable Object value) {
-    client.execute(write(key, value));
+    keyOf(key)
+        .ifPresent(stored -> {
+          try {
+            client.execute(write(stored, value));
+          } catch (NotAppliedException e) {
+            requireTooLarge(e);
+            client.delete(stored); // the entry has an older value
+          }
+        });
+  }
+
+  /** The key and the time to live are valid, so only its size can make an entry invalid. */
+  private void requireTooLarge(NotAppliedException refusal) {
+    if (refusal.reason() != Outcome.Reason.INVALID) {
+      throw refusal;
+    }
+    warnOnce("a value is not stored", refusal);
   }
 
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-    return client.execute(write(key, value).ifAbsent()).isPresent() ? null : get(key);
+    String stored = keyOf(key).orElse(null);
+    if (stored == null) {
+      return null;
+    }
+    Request.Put put = write(stored, value);
+    Conditional<WriteResult> attempt = put.ifAbsent();
+    // An attempt is repeated only if another caller has changed the entry since the last one.
+    for (int i = 0; i < MAX_ATTEMPTS; i++) {
+      try {
+        if (client.execute(attempt).isPresent()) {
+          return null;
+        }
+      } catch (NotAppliedException e) {
+        requireTooLarge(e);
+        return get(key);
+      }
+      Optional<StoredValue> present = client.get(stored);
+      Optional<Object> readable = present.flatMap(this::read);
+      if (readable.isPresent()) {
+        return toValueWrapper(readable.get());
+      }
+      attempt = present.isEmpty() ? put.ifAbsent() : put.ifRevision(present.get().revision());
+    }
+    throw new IllegalStateException("the entry " + stored + " changes too often");
   }
 
-  private Request.Put write(Object key, @Nullable Object value) {
+  private Request.Put write(String stored, @Nullable Object value) {
     try {
-      return Request.put(keyOf(key), format.serializeToByteArray(toStoreValue(value)))
-          .ttl(timeToLive);
+      return Request.put(stored, format.serializeToByteArray(toStoreValue(value))).ttl(timeToLive);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -127,7 +211,12 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
 
   @Override
   public void evict(Object key) {
-    client.delete(keyOf(key));
+    evictIfPresent(key);
+  }
+
+  @Override
+  public boolean evictIfPresent(Object key) {
+    return keyOf(key).map(client::delete).orElse(false);
   }
 
   @Override
@@ -139,13 +228,16 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
         .forEach(deletes -> client.executeAll(deletes).forEach(Outcome::orElseThrow));
   }
 
-  /** Rejects the default {@code toString()}: its hash code does not identify a key. */
-  private String keyOf(Object key) {
-    String text = key.toString();
-    if (text.startsWith(key.getClass().getName() + "@")) {
-      throw new IllegalArgumentException(
-          "a cache key needs a toString() of its own: " + key.getClass());
+  /** Empty for a key that cannot be told from others. Nothing is cached under it. */
+  private Optional<String> keyOf(Object key) {
+    Optional<String> named = CacheKeys.name(key);
+    if (named.isEmpty()) {
+      if (!CacheKeys.overrides(key.getClass(), "toString")) {
+        throw new IllegalArgumentException(
+            "a cache key needs an equals() or a toString() of its own: " + key.getClass());
+      }
+      warnOnce("a key is not cached, because a part of it has no value to compare", key.getClass());
     }
-    return prefix + text;
+    return named.map(prefix::concat);
   }
 }

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -148,7 +147,7 @@ public final class LocalCluster implements LocalNodes {
                   URI.create(cluster.url(node.http())),
                   HTTP_TIMEOUT,
                   new TlsOptions().context(cluster.adminFiles()))
-              .post("/chaos/" + what, Map.of());
+              .postToNode("/chaos/" + what);
     } catch (CommandFailure e) {
       throw new RefusedException(node.name() + " does not answer at " + node.http());
     }

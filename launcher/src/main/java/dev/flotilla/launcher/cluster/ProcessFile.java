@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.text.TextFile;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.server.config.SmallFile;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.tls.CertificateFiles;
 import java.io.IOException;
@@ -163,7 +163,7 @@ public record ProcessFile(
   public static Optional<ProcessFile> read(Path dataDirectory) {
     Path file = dataDirectory.resolve(NAME);
     try {
-      ProcessFile found = Json.MAPPER.readValue(SmallFile.read(file), ProcessFile.class);
+      ProcessFile found = Json.MAPPER.readValue(TextFile.read(file), ProcessFile.class);
       if (found == null) {
         throw new IOException("it contains only null");
       }

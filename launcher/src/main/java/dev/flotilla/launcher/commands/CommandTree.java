@@ -3,6 +3,8 @@ package dev.flotilla.launcher.commands;
 import dev.flotilla.launcher.admin.UpgradeCommand;
 import dev.flotilla.launcher.topology.GroupsCommand;
 import dev.flotilla.launcher.topology.NodesCommand;
+import java.nio.charset.StandardCharsets;
+import java.io.PrintWriter;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
@@ -92,6 +94,7 @@ public final class CommandTree {
       root.addSubcommand(name, command(name, terminal));
     }
     root.setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF));
+    root.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
     root.setUsageHelpWidth(USAGE_WIDTH);
     root.setExpandAtFiles(false); // a value may begin with @
     root.setCaseInsensitiveEnumValuesAllowed(true);

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.text.TextLines;
+import java.util.Optional;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -30,8 +30,9 @@ import tools.jackson.databind.node.ObjectNode;
       "  GET key",
       "  DELETE key",
       "",
-      "With --json a line is an object of op (put, get, delete), key, value, ttl, if_revision,",
-      "if_absent, if_present, for keys and values of any kind; key_base64 and value_base64 for bytes.",
+      "With --json a line is an operation of POST /v1/kv:batch: an object of op (put, get, delete, add,",
+      "touch), key, value, ttl, delta, min, max, if_revision, if_absent, if_present, return_value.",
+      "key_base64 and value_base64 take any bytes.",
       "Blank lines and those that begin with # are skipped.",
       "",
       "Lines are sent in batches of up to 1000. Operations on one key run in order, others",
@@ -77,7 +78,7 @@ public final class BatchCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     BatchRun run = new BatchRun(options.client()::batch, this::report);
-    try (InputStream in = new BufferedInputStream(ValueInput.open(file, standardInput))) {
+    try (InputStream in = ValueInput.open(file, standardInput)) {
       send(in, run);
     }
     if (failed > 0) {
@@ -97,56 +98,39 @@ public final class BatchCommand implements Callable<Integer> {
   private void send(InputStream in, BatchRun run) {
     long number = 0;
     try {
-      ByteArrayOutputStream line = new ByteArrayOutputStream();
-      while (readLine(in, line)) {
-        number++;
-        if (line.size() > BatchLine.MAX_BYTES) {
-          run.add(BatchLine.tooLong(number));
-        } else {
-          BatchLine.parse(number, line.toByteArray(), json).ifPresent(run::add);
-        }
-        line.reset();
+      TextLines input = new TextLines(in, BatchLine.MAX_BYTES);
+      while (addNext(input, run)) {
+        number = input.number();
       }
     } catch (IOException e) {
       run.flush();
       throw CommandFailure.failed(
-          "Reading failed after line %d: %s. All lines before were sent."
-              .formatted(number, e.getMessage()),
+          number == 0
+              ? "The input cannot be read: " + e.getMessage() + "."
+              : "Reading failed after line %d: %s. All lines before were sent."
+                  .formatted(number, e.getMessage()),
           "",
           e);
     }
     run.flush();
   }
 
-  /**
-   * Reads a line without its LF or CR LF. Truncates a long line to {@link BatchLine#MAX_BYTES} + 1
-   * bytes.
-   *
-   * @return false at the end of the input
-   */
-  private static boolean readLine(InputStream in, ByteArrayOutputStream line) throws IOException {
-    int next = in.read();
-    if (next < 0) {
-      return false;
+  /** Returns false at the end of the input. */
+  private boolean addNext(TextLines input, BatchRun run) throws IOException {
+    try {
+      Optional<String> text = input.next();
+      text.flatMap(line -> BatchLine.parse(input.number(), line, json)).ifPresent(run::add);
+      return text.isPresent();
+    } catch (TextLines.BadLineException e) {
+      run.add(BatchLine.refused(input.number(), "It " + e.problem() + "."));
+      return true;
     }
-    boolean endsInReturn = false;
-    while (next >= 0 && next != '\n') {
-      if (endsInReturn && line.size() <= BatchLine.MAX_BYTES) {
-        line.write('\r');
-      }
-      endsInReturn = next == '\r';
-      if (!endsInReturn && line.size() <= BatchLine.MAX_BYTES) {
-        line.write(next);
-      }
-      next = in.read();
-    }
-    return true;
   }
 
   private void report(BatchLine line, ObjectNode result) {
     lines++;
     int status = result.path("status").asInt(0);
-    // An absent key is a normal result of a read or a delete.
+    // An absent key is a normal result of a read, a delete or a touch.
     boolean isAbsent = status == 404 && !line.verb().equals("put");
     boolean isFailure = status / 100 != 2 && !isAbsent;
     if (isFailure && ++failed <= MAX_NAMED) {
@@ -165,14 +149,17 @@ public final class BatchCommand implements Callable<Integer> {
 
   private static String outcome(BatchLine line, int status, ObjectNode result) {
     String revision = ", revision " + result.path("revision").asString("");
+    String value =
+        result.has("value") || result.has("value_base64")
+            ? ", value "
+                + OneLine.of(
+                    result.path("value").asString(null), result.path("value_base64").asString(null))
+            : "";
     return switch (line.verb()) {
-      case "get" ->
-          "found"
-              + revision
-              + ", value "
-              + OneLine.of(
-                  result.path("value").asString(null), result.path("value_base64").asString(null));
-      case "delete" -> "deleted";
+      case "get" -> "found" + revision + value;
+      case "delete" -> "deleted" + value;
+      case "touch" -> "touched" + revision + value;
+      case "add" -> "added" + revision + ", sum " + result.path("sum").asString("");
       default -> (status == 201 ? "created" : "replaced") + revision;
     };
   }

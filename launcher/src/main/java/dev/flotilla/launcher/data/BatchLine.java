@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.data;
 
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.core.StreamReadFeature;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
 import java.nio.charset.StandardCharsets;
@@ -39,15 +41,21 @@ record BatchLine(long number, String verb, String key, String json, String probl
           "ttl",
           "if_revision",
           "if_absent",
-          "if_present");
+          "if_present",
+          "delta",
+          "min",
+          "max",
+          "return_value");
 
-  private static final int MAX_SHOWN = 20;
+  /** Refuses a field that is given twice, as the balancer does. */
+  private static final ObjectReader JSON =
+      Json.MAPPER.reader().with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
-  private static BatchLine refused(long number, String problem) {
+  static BatchLine refused(long number, String problem) {
     return new BatchLine(number, "", "", "", problem);
   }
 
-  static BatchLine tooLong(long number) {
+  private static BatchLine tooLong(long number) {
     return refused(number, "It is too long for a batch; use flotilla set, with - for the value.");
   }
 
@@ -60,18 +68,11 @@ record BatchLine(long number, String verb, String key, String json, String probl
   }
 
   /**
-   * @param line without its line end
+   * @param text without its line end
    * @param isJson whether lines are JSON objects
    * @return empty for a blank line, or a comment that begins with #
    */
-  static Optional<BatchLine> parse(long number, byte[] line, boolean isJson) {
-    String text = OneLine.utf8(line).orElse(null);
-    if (text == null) {
-      return Optional.of(
-          refused(
-              number,
-              "It is not UTF-8 text; with --json, key_base64 and value_base64 take any bytes."));
-    }
+  static Optional<BatchLine> parse(long number, String text, boolean isJson) {
     if (text.isBlank() || text.stripLeading().startsWith("#")) {
       return Optional.empty();
     }
@@ -82,7 +83,10 @@ record BatchLine(long number, String verb, String key, String json, String probl
     Matcher words = TEXT.matcher(line);
     String verb = words.matches() ? words.group(1).toUpperCase(Locale.ROOT) : "";
     if (!VERBS.contains(verb)) {
-      String start = verb.length() > MAX_SHOWN ? verb.substring(0, MAX_SHOWN) + "..." : verb;
+      if (verb.startsWith("{")) {
+        return refused(number, "It looks like JSON, which needs --json.");
+      }
+      String start = OneLine.shortened(verb);
       return refused(
           number,
           "There is no %s%s; expected SET key value, GET key or DELETE key."
@@ -110,7 +114,7 @@ record BatchLine(long number, String verb, String key, String json, String probl
 
   private static BatchLine ofJson(long number, String line) {
     try {
-      if (!(Json.MAPPER.readTree(line) instanceof ObjectNode operation)) {
+      if (!(JSON.readTree(line) instanceof ObjectNode operation)) {
         return refused(number, "Expected an object such as {\"op\":\"get\",\"key\":\"a\"}.");
       }
       for (String field : operation.propertyNames()) {
@@ -123,7 +127,11 @@ record BatchLine(long number, String verb, String key, String json, String probl
       }
       return ofOperation(number, operation);
     } catch (JacksonException e) {
-      return refused(number, "It is not JSON: " + OneLine.printable(e.getOriginalMessage()));
+      return refused(
+          number,
+          "It is not JSON: "
+              + OneLine.jsonProblem(e)
+              + (e.getLocation() == null ? "" : " (column " + e.getLocation().getColumnNr() + ")"));
     }
   }
 

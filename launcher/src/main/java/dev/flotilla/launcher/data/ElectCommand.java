@@ -2,7 +2,6 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.KeyspaceEntry;
-import dev.flotilla.client.Leadership;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.server.json.Json;
@@ -67,8 +66,11 @@ public final class ElectCommand implements Callable<Integer> {
       if (value == null) {
         return show(client.keyspace().leader(name));
       }
-      Leadership leadership = client.keyspace().elect(name, value);
-      return new GuardedCommand(command).runHolding(leadership, terminal, "elected");
+      String published = value;
+      return new GuardedCommand(command)
+          .runHolding(
+              () -> Optional.of(client.keyspace().elect(name, published)), terminal, "elected")
+          .orElseThrow();
     }
   }
 

@@ -8,7 +8,6 @@ import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -23,7 +22,8 @@ import picocli.CommandLine.Parameters;
       "flotilla import reads them, into this cluster or any other.",
       "",
       "The etcd keyspace is not included. The export is not a point-in-time snapshot.",
-      "It is complete only if the exit code is 0."
+      "It is complete only if the exit code is 0. Its last line has the number of keys, so that",
+      "flotilla import can tell."
     },
     footer = {
       "  flotilla export > all.jsonl",
@@ -42,7 +42,6 @@ public final class ExportCommand implements Callable<Integer> {
   private String prefix = "";
 
   private final Terminal terminal;
-  private long printed;
 
   public ExportCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -51,35 +50,42 @@ public final class ExportCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (FlotillaClient client = options.connect(terminal)) {
-      OutputStream out = new BufferedOutputStream(terminal.out(), 64 << 10);
+      ExportMarks.Writer out =
+          new ExportMarks.Writer(new BufferedOutputStream(terminal.out(), 64 << 10));
       Iterable<StoredKey> keys = client.scan(Request.scan(prefix).withValues())::iterator;
       for (StoredKey key : keys) {
-        Optional<byte[]> line = line(client, key);
-        if (line.isPresent()) {
-          out.write(line.get());
-          printed++;
+        Optional<ExportedKey> whole = withValue(client, key);
+        if (whole.isPresent()) {
+          out.add(whole.get());
         }
-        // A PrintStream fails silently.
-        if (printed % CHECK_EVERY == 0 && terminal.out().checkError()) {
-          throw CommandFailure.failed(
-              "The output cannot be written, after %,d keys.".formatted(printed), "");
+        if (out.count() % CHECK_EVERY == 0) {
+          checkOutput(out.count());
         }
       }
-      out.flush();
+      out.finish();
+      checkOutput(out.count());
+      terminal.problem("%,d keys exported".formatted(out.count()));
     }
-    terminal.problem("%,d keys exported".formatted(printed));
     return ExitCode.DONE;
   }
 
+  /** A PrintStream fails silently. */
+  private void checkOutput(long keys) {
+    if (terminal.out().checkError()) {
+      throw CommandFailure.failed(
+          "The output cannot be written, after %,d keys.".formatted(keys), "");
+    }
+  }
+
   /** Empty when the key was deleted after it was listed. */
-  private Optional<byte[]> line(FlotillaClient client, StoredKey key) {
+  private Optional<ExportedKey> withValue(FlotillaClient client, StoredKey key) {
     Optional<byte[]> value = key.value();
     return value.isPresent()
-        ? Optional.of(ExportedKey.line(key.bytes(), value.get(), key.revision(), key.expiresAt()))
+        ? Optional.of(ExportedKey.of(key.bytes(), value.get(), key.revision(), key.expiresAt()))
         : client
             .execute(Request.get(key.bytes())) // scans omit large values
             .map(found ->
-                ExportedKey.line(
+                ExportedKey.of(
                     key.bytes(),
                     found.bytes(),
                     found.revision(),

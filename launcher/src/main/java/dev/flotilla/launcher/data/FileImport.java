@@ -1,10 +1,18 @@
 package dev.flotilla.launcher.data;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.channels.Channels;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.SequenceInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.server.json.Json;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -13,8 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -26,6 +32,8 @@ final class FileImport {
 
   /** Limits memory. A larger value is sent alone. */
   private static final long MAX_BYTES = 8 << 20;
+
+  private static final int MAX_CHECKED_BYTES = 16 << 20;
 
   private final Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll;
   private final boolean keepsExisting;
@@ -51,46 +59,90 @@ final class FileImport {
   record Counts(long written, long kept, long expired) {}
 
   /**
-   * Reads to the end of the input.
+   * Imports a whole input. A file, and a stream of up to 16 MiB, is first checked to be complete.
    *
-   * @throws CommandFailure when a line is invalid or cannot be written. All earlier batches are
-   *     written; the failed batch may be partly written
+   * @param file null or - = standard input
+   * @param mayBePartial whether a part of an export is accepted
+   * @throws CommandFailure when the export is incomplete, or a line is invalid or cannot be
+   *     written. All earlier batches are written; the failed batch may be partly written
    */
-  Counts read(InputStream in) {
-    int line = 1;
-    try (JsonParser parser = Json.MAPPER.createParser(in)) {
-      while (parser.nextToken() != null) {
-        line = parser.currentTokenLocation().getLineNr();
-        add(line, parser.readValueAsTree());
+  Counts read(@Nullable Path file, Supplier<InputStream> standardInput, boolean mayBePartial)
+      throws IOException {
+    try (InputStream in = ValueInput.open(file, standardInput)) {
+      if (mayBePartial) {
+        return write(in, true);
       }
-    } catch (JacksonException e) {
-      throw unreadable(
-          Math.max(line, e.getLocation() == null ? 0 : e.getLocation().getLineNr()),
-          "is not JSON, or was cut off",
-          e);
-    } catch (IllegalArgumentException e) {
-      throw unreadable(line, "is not an exported key: " + e.getMessage(), e);
+      if (file != null && !ValueInput.isStandardInput(file) && Files.isRegularFile(file)) {
+        // Where opening /dev/stdin shares the position with it, a channel can still rewind.
+        try (SeekableByteChannel channel = Files.newByteChannel(file)) {
+          long start = channel.position();
+          requireComplete(Channels.newInputStream(channel));
+          channel.position(start);
+        }
+        return write(in, false);
+      }
+      byte[] start = in.readNBytes(MAX_CHECKED_BYTES);
+      if (start.length < MAX_CHECKED_BYTES) {
+        requireComplete(new ByteArrayInputStream(start));
+        return write(new ByteArrayInputStream(start), false);
+      }
+      return write(new SequenceInputStream(new ByteArrayInputStream(start), in), false);
     }
-    flush();
-    return new Counts(written, kept, expired);
   }
 
-  private CommandFailure unreadable(int line, String problem, Exception cause) {
+  private static void requireComplete(InputStream in) {
+    Optional<String> problem = ExportReader.whyIncomplete(in);
+    if (problem.isPresent()) {
+      throw incomplete(problem.get(), "Nothing was written.");
+    }
+  }
+
+  private static CommandFailure incomplete(String problem, String effect) {
+    return CommandFailure.failed(
+        "The export is incomplete: " + problem + ".",
+        effect + " Export again, or accept a part of an export with --partial.");
+  }
+
+  private Counts write(InputStream in, boolean mayBePartial) {
+    try {
+      ExportReader reader = new ExportReader(in);
+      for (Optional<JsonNode> next = reader.next(); next.isPresent(); next = reader.next()) {
+        add(reader.line(), next.get());
+      }
+      flush();
+      Optional<String> problem = reader.whyIncomplete();
+      if (problem.isPresent() && !mayBePartial) {
+        throw incomplete(problem.get(), "Its %,d keys are written.".formatted(written));
+      }
+      return new Counts(written, kept, expired);
+    } catch (ExportReader.UnreadableException e) {
+      throw unreadable(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private CommandFailure unreadable(String problem, Exception cause) {
     flush();
     return CommandFailure.failed(
-        "Line %d %s.".formatted(line, OneLine.printable(problem)),
+        problem + ".",
         "All lines before are written. Fix the input and run the command again.",
         cause);
   }
 
   private void add(int line, JsonNode node) {
-    Optional<Request.Put> put = ExportedKey.request(node, System.currentTimeMillis());
+    long nowMillis = System.currentTimeMillis();
+    ExportedKey exported;
+    try {
+      exported = ExportedKey.parse(node, nowMillis);
+    } catch (IllegalArgumentException e) {
+      throw unreadable("Line %d is not an exported key: %s".formatted(line, e.getMessage()), e);
+    }
+    Optional<Request.Put> put = exported.request(nowMillis);
     if (put.isEmpty()) {
       expired++;
       return;
     }
-    byte[] key = ExportedKey.bytes(node, "key");
-    long size = key.length + ExportedKey.bytes(node, "value").length;
+    byte[] key = exported.key();
+    long size = key.length + exported.value().length;
     if (batch.size() == MAX_KEYS
         || bytes + size > MAX_BYTES
         || keys.contains(ByteBuffer.wrap(key))) {

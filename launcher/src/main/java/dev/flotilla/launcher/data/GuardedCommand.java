@@ -1,27 +1,37 @@
 package dev.flotilla.launcher.data;
 
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import dev.flotilla.client.Lock;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.guard.GuardProcess;
+import dev.flotilla.launcher.guard.GuardProcess.End;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 
-/**
- * Runs a program while this process holds a lock or leadership. Terminates the program when the
- * lock is lost, because another process may have acquired it.
- */
+/** Waits for a lock or leadership, and runs a program for as long as this process holds it. */
 final class GuardedCommand {
-  private static final int KILL_AFTER_SECONDS = 10;
-  private static final String TOKEN = "FLOTILLA_FENCING_TOKEN";
+  private static final long POLL_MILLIS = 50;
+
+  /** How long a second Ctrl-C may take to kill the program and release the lock. */
+  private static final long HALT_MILLIS = 2_000;
 
   private final List<String> command;
+  private volatile boolean halting;
+
+  /** What the program needs of a {@link Lock}. */
+  record Held(
+      long token, Supplier<Duration> timeLeft, CompletableFuture<Void> lost, Runnable release) {}
 
   /**
    * @param command the program and its arguments; empty = only wait for a stop signal
@@ -31,72 +41,109 @@ final class GuardedCommand {
   }
 
   /**
-   * Runs the program, then releases the lock.
+   * Acquires the lock, runs the program and releases the lock. After a signal during the wait, the
+   * caller leaves the queue by closing its client.
    *
    * @param state printed with the token when there is no program
+   * @return the exit code; empty when the lock was not acquired in time
    */
-  int runHolding(Lock lock, Terminal terminal, String state) throws InterruptedException {
-    try (lock) {
+  OptionalInt runHolding(Supplier<Optional<Lock>> acquire, Terminal terminal, String state)
+      throws InterruptedException {
+    StopSignals signals = StopSignals.install();
+    CompletableFuture<Optional<Lock>> acquired =
+        CompletableFuture.supplyAsync(acquire, Thread::startVirtualThread);
+    if (signals.awaitOr(acquired.exceptionally(_ -> Optional.empty()))) {
+      return OptionalInt.of(signals.exitCode());
+    }
+    Optional<Lock> taken;
+    try {
+      taken = acquired.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+    if (taken.isEmpty()) {
+      return OptionalInt.empty();
+    }
+    try (Lock lock = taken.get()) {
       if (command.isEmpty()) {
         terminal.line(state + ", token " + lock.token());
       }
-      return run(lock.token(), lock.ended(), StopSignals.install());
+      return OptionalInt.of(
+          run(new Held(lock.token(), lock::timeLeft, lock.ended(), lock::close), signals));
     }
   }
 
   /**
-   * @param token passed to the program in {@code FLOTILLA_FENCING_TOKEN}
-   * @param lost completes when the lock or leadership is lost
    * @return the program's exit code
    * @throws CommandFailure when the program does not start, or the lock is lost
    */
-  int run(long token, CompletableFuture<Void> lost, StopSignals signals)
-      throws InterruptedException {
-    signals.beforeHalt(
-        () -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly));
-    Process process = command.isEmpty() ? null : start(token);
-    lost.thenRun(() -> signals.stop("lost"));
-    if (process != null) {
-      process.onExit().thenRun(() -> signals.stop("it ended"));
+  int run(Held held, StopSignals signals) throws InterruptedException {
+    if (command.isEmpty()) {
+      if (!signals.awaitOr(held.lost())) {
+        throw lost("");
+      }
+      return ExitCode.DONE;
     }
-    signals.await();
-    int exit = process == null ? ExitCode.DONE : end(process);
-    if (lost.isDone()) {
-      throw CommandFailure.failed(
-          "The lock or leadership was lost: its lease was not renewed in time.",
-          process == null ? "" : "The command was ended, because another process may hold it now.");
-    }
-    return exit;
-  }
-
-  private Process start(long token) {
-    ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-    builder.environment().put(TOKEN, Long.toString(token));
+    GuardProcess guard;
     try {
-      return builder.start();
+      guard = GuardProcess.start(command, held.token());
     } catch (IOException e) {
-      throw CommandFailure.failed("The command does not start: " + e.getMessage(), "", e);
+      if (signals.isRequested()) {
+        return signals.exitCode(); // Ctrl-C has reached the guard too
+      }
+      throw CommandFailure.failed(
+          "The command does not start, because its guard does not: " + e, "", e);
     }
+    signals.beforeHalt(() -> halt(guard, held));
+    End end = await(guard, held, signals);
+    if (halting) {
+      return ExitCode.INTERRUPTED;
+    }
+    return switch (end) {
+      case End.Exited exited when !held.lost().isDone() -> exited.code();
+      case End.Exited _, End.Expired _ ->
+          throw lost("The command was ended, because another process may hold it now.");
+      case End.Failed failed -> throw CommandFailure.failed(failed.message(), "");
+    };
   }
 
-  /** The process and its descendants. A shell does not forward SIGTERM to its children. */
-  private static List<ProcessHandle> all(Process process) {
-    return Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
-  }
-
-  /** Sends SIGTERM, then SIGKILL after a timeout. Returns the exit code. */
-  private static int end(Process process) throws InterruptedException {
-    if (process.isAlive()) {
-      List<ProcessHandle> all = all(process);
-      all.forEach(ProcessHandle::destroy);
+  private static End await(GuardProcess guard, Held held, StopSignals signals)
+      throws InterruptedException {
+    CompletableFuture<End> end = guard.end();
+    boolean stopped = false;
+    boolean killed = false;
+    while (true) {
+      if (held.lost().isDone() && !killed) {
+        guard.kill();
+        killed = true;
+      } else if (signals.isRequested() && !stopped) {
+        guard.stop();
+        stopped = true;
+      }
+      guard.extend(held.timeLeft());
       try {
-        CompletableFuture.allOf(
-                all.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
-            .get(KILL_AFTER_SECONDS, TimeUnit.SECONDS);
-      } catch (TimeoutException | ExecutionException e) {
-        Stream.concat(all.stream(), all(process).stream()).forEach(ProcessHandle::destroyForcibly);
+        return end.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException e) {
+        // still running
+      } catch (ExecutionException e) {
+        throw new IllegalStateException(e); // it never fails
       }
     }
-    return process.waitFor();
+  }
+
+  private void halt(GuardProcess guard, Held held) {
+    halting = true;
+    guard.kill();
+    guard
+        .end()
+        .thenRunAsync(held.release(), Thread::startVirtualThread)
+        .completeOnTimeout(null, HALT_MILLIS, TimeUnit.MILLISECONDS)
+        .join();
+  }
+
+  private static CommandFailure lost(String advice) {
+    return CommandFailure.failed(
+        "The lock or leadership was lost: its lease was not renewed in time, or was taken away.",
+        advice);
   }
 }

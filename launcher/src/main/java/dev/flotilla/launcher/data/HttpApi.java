@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.data;
 
+import tools.jackson.core.exc.UnexpectedEndOfInputException;
+import tools.jackson.core.exc.StreamReadException;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.server.json.Json;
@@ -51,6 +53,11 @@ public final class HttpApi {
   static final byte[] EMPTY_BODY = {};
   private static final Map<String, String> JSON = Map.of("Content-Type", "application/json");
 
+  /** Every answer of a balancer has this header. */
+  private static final String GROUP = "X-Flotilla-Group";
+
+  private static final String KEYS = "/v1/kv";
+
   private final URI server;
   private final Duration timeout;
   private final @Nullable SSLContext tls;
@@ -93,7 +100,14 @@ public final class HttpApi {
 
     /** Whether a balancer says that the key is absent. Other servers answer 404 too. */
     public boolean isAbsent() {
-      return status == 404 && document().path("code").asString("").equals("NOT_FOUND");
+      return status == 404
+          && isProblem()
+          && document().path("code").asString("").equals("NOT_FOUND");
+    }
+
+    /** Whether it is an error that a balancer has written. */
+    boolean isProblem() {
+      return status >= 400 && (!group.isEmpty() || document().has("outcome"));
     }
 
     /**
@@ -163,9 +177,45 @@ public final class HttpApi {
   }
 
   /**
-   * @throws CommandFailure when there is no response
+   * @throws CommandFailure when there is no response, or a result that is not a balancer's
    */
   Response send(String method, String path, Map<String, String> headers, byte[] body) {
+    Response response = exchange(method, path, headers, body);
+    int status = response.status();
+    // 404 and 412 are results too: they have exit codes of their own.
+    if (status == 404 && !response.isProblem()) {
+      throw failure("", response);
+    }
+    if (status == 412 ? !response.isProblem() : status < 400 && !isFromBalancer(path, response)) {
+      throw notABalancer(status);
+    }
+    return response;
+  }
+
+  /** Posts to a node, whose answers do not have the header of a balancer's. */
+  public Response postToNode(String path) {
+    return exchange("POST", path, JSON, utf8("{}"));
+  }
+
+  /** Balancers of version 0.1 send their header only for single keys and with errors. */
+  private boolean isFromBalancer(String path, Response response) {
+    if (!response.group().isEmpty()) {
+      return true;
+    }
+    if (path.startsWith(KEYS)) {
+      return path.startsWith(KEYS + "?") && response.document().path("keys").isArray();
+    }
+    return !exchange("GET", "/v1/identify", Map.of(), EMPTY_BODY).group().isEmpty();
+  }
+
+  private CommandFailure notABalancer(int status) {
+    return CommandFailure.failed(
+        "%s is not a Flotilla balancer: its answer (HTTP %d) is not one that a balancer gives."
+            .formatted(server, status),
+        "Check the URL of --cluster. A proxy must pass on the header " + GROUP + ".");
+  }
+
+  private Response exchange(String method, String path, Map<String, String> headers, byte[] body) {
     try {
       return response(request(method, path, headers, body));
     } catch (IOException e) {
@@ -191,6 +241,9 @@ public final class HttpApi {
         return Optional.empty();
       }
       Response response = response(connection);
+      if (status < 400 || ((status == 400 || status == 412) && !response.isProblem())) {
+        throw notABalancer(status);
+      }
       if (status != 400 && status != 413) {
         throw failure("", response);
       }
@@ -204,19 +257,33 @@ public final class HttpApi {
   }
 
   /** Reads {@code {"results":[...]}} and closes the stream. */
-  private static void readResults(InputStream body, Consumer<ObjectNode> results)
-      throws IOException {
+  private void readResults(InputStream body, Consumer<ObjectNode> results) throws IOException {
     try (JsonParser parser = Json.MAPPER.createParser(body)) {
-      while (parser.nextToken() != JsonToken.START_ARRAY) {
-        if (parser.currentToken() == null) {
-          throw new IOException("the response is not a batch result");
-        }
+      if (!beginsResults(parser)) {
+        throw notABalancer(200);
       }
       while (parser.nextToken() == JsonToken.START_OBJECT) {
-        results.accept(parser.readValueAsTree());
+        ObjectNode result = parser.readValueAsTree();
+        if (!result.has("outcome")) {
+          throw notABalancer(200);
+        }
+        results.accept(result);
       }
     } catch (JacksonException e) {
       throw e.getCause() instanceof IOException io ? io : new IOException("it is not JSON", e);
+    }
+  }
+
+  private static boolean beginsResults(JsonParser parser) {
+    try {
+      return parser.nextToken() == JsonToken.START_OBJECT
+          && "results".equals(parser.nextName())
+          && parser.nextToken() == JsonToken.START_ARRAY;
+    } catch (StreamReadException e) {
+      if (e instanceof UnexpectedEndOfInputException) {
+        throw e;
+      }
+      return false;
     }
   }
 
@@ -262,11 +329,14 @@ public final class HttpApi {
       if (body.length > MAX_ANSWER_BYTES) {
         throw new IOException("the answer is longer than any of a balancer");
       }
+      if (in != null && body.length < connection.getContentLengthLong()) {
+        throw new IOException("the answer was cut off");
+      }
       return new Response(
           status,
           body,
           Objects.toString(connection.getHeaderField("ETag"), "").replace("\"", ""),
-          Objects.toString(connection.getHeaderField("X-Flotilla-Group"), ""));
+          Objects.toString(connection.getHeaderField(GROUP), ""));
     }
   }
 

@@ -12,7 +12,6 @@ import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +30,8 @@ import picocli.CommandLine.Parameters;
       "Imports the output of flotilla export, or copies keys from etcd.",
       "",
       "From an export: restores each key's value, revision and remaining TTL, and skips expired",
-      "keys. Repeating an import is safe; existing keys then get newer revisions.",
+      "keys. Repeating an import is safe; existing keys then get newer revisions. An incomplete",
+      "export is refused. The lines of flotilla scan --values -o json are read too.",
       "",
       "With --etcd: copies all keys, then replicates changes while clients migrate. Ctrl-C",
       "copies the last changes and exits. Keys with a lease are skipped; their owners recreate",
@@ -58,6 +58,9 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Option(names = "--if-absent", description = "Leaves keys that exist as they are.")
   private boolean ifAbsent;
+
+  @Option(names = "--partial", description = "Accepts a part of an export, and empty input.")
+  private boolean partial;
 
   @ArgGroup(exclusive = false, heading = "%nCopying an etcd:%n")
   private @Nullable EtcdSource etcd;
@@ -108,9 +111,10 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private int readFile() throws IOException {
-    try (InputStream in = ValueInput.open(file, ValueInput::standardInput);
-        FlotillaClient client = options.connect(terminal)) {
-      FileImport.Counts keys = new FileImport(client::executeAll, ifAbsent).read(in);
+    try (FlotillaClient client = options.connect(terminal)) {
+      FileImport.Counts keys =
+          new FileImport(client::executeAll, ifAbsent)
+              .read(file, ValueInput::standardInput, partial);
       options.print(
           terminal,
           keys,

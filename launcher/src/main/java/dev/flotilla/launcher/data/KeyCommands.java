@@ -98,9 +98,8 @@ public interface KeyCommands {
       @Option(
               names = "--ttl",
               paramLabel = "TIME",
-              defaultValue = "",
               description = "How long the key lives, as in 30s or 5m. Default: for ever.")
-          String ttl,
+          @Nullable String ttl,
       @Parameters(index = "0", paramLabel = "KEY", description = "The key.") String key,
       @Parameters(
               index = "1",
@@ -111,9 +110,17 @@ public interface KeyCommands {
       throw CommandFailure.usage("--if-absent and --if-revision exclude each other.", "");
     }
     byte[] bytes = ValueInput.bytes(value);
-    String path = keyPath(key, "ttl", ttl);
+    String path = keyPath(key, "ttl", ttl(ttl));
     return written(
         options, key, options.client().send("PUT", path, condition(ifAbsent, revision), bytes));
+  }
+
+  /** An unset shell variable must not make a key that lives for ever. */
+  private static @Nullable String ttl(@Nullable String given) {
+    if (given != null && given.isEmpty()) {
+      throw CommandFailure.usage("--ttl is empty; expected a duration such as 30s or 5m.", "");
+    }
+    return given;
   }
 
   /** The headers of a write that needs an absent key, a revision, or neither. */
@@ -220,11 +227,10 @@ public interface KeyCommands {
       @Option(
               names = "--ttl",
               paramLabel = "TIME",
-              defaultValue = "",
               description =
                   "How long the counter lives if this creates it, as in 30s or 5m. Default: for"
                       + " ever.")
-          String ttl,
+          @Nullable String ttl,
       @Option(names = "--min", paramLabel = "N", description = "Minimum sum allowed.")
           @Nullable Long min,
       @Option(names = "--max", paramLabel = "N", description = "Maximum sum allowed.")
@@ -237,7 +243,7 @@ public interface KeyCommands {
               defaultValue = "1",
               description = "What to add; may be negative. Default: 1.")
           long by) {
-    String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", ttl);
+    String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", ttl(ttl));
     Response added = options.client().send("POST", path).orFail(key);
     String sum = new String(added.body(), StandardCharsets.US_ASCII);
     options.print(
@@ -287,9 +293,8 @@ public interface KeyCommands {
       @Option(
               names = "--ttl",
               paramLabel = "TIME",
-              defaultValue = "",
               description = "How long the new value lives, as in 30s or 5m. Default: for ever.")
-          String ttl,
+          @Nullable String ttl,
       @Parameters(index = "0", paramLabel = "KEY", description = "The key.") String key,
       @Parameters(
               index = "1",
@@ -313,7 +318,7 @@ public interface KeyCommands {
     HttpApi api = options.client();
     String revision = absent ? null : revisionWithValue(api, key, second);
     Response response =
-        api.send("PUT", keyPath(key, "ttl", ttl), condition(absent, revision), value);
+        api.send("PUT", keyPath(key, "ttl", ttl(ttl)), condition(absent, revision), value);
     if (response.status() == 412) {
       throw differs(
           key,

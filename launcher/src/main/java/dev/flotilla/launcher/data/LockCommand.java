@@ -1,7 +1,8 @@
 package dev.flotilla.launcher.data;
 
+import java.util.OptionalInt;
+import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.client.Lock;
 import dev.flotilla.launcher.ExitCode;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -19,7 +20,8 @@ import picocli.CommandLine.Parameters;
     name = "lock",
     description = {
       "Waits for a lock and runs a command while it has it.",
-      "Exits with the command's exit code. If the lock is lost, the command is stopped.",
+      "Exits with the command's exit code. Every process that the command started is stopped before",
+      "the lock is released or can expire, even if flotilla itself is killed or paused.",
       "FLOTILLA_FENCING_TOKEN gives the command a number that grows with every holder. Send it with",
       "each write, so that the receiver can refuse smaller ones.",
       "Without a command the lock is held until Ctrl-C."
@@ -57,15 +59,20 @@ public final class LockCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (FlotillaClient client = options.connect(terminal)) {
-      Optional<Lock> taken =
-          timeout == null
-              ? Optional.of(client.keyspace().lock(name))
-              : client.keyspace().lock(name, timeout);
-      if (taken.isEmpty()) {
+      Keyspace keyspace = client.keyspace();
+      OptionalInt exit =
+          new GuardedCommand(command)
+              .runHolding(
+                  () ->
+                      timeout == null
+                          ? Optional.of(keyspace.lock(name))
+                          : keyspace.lock(name, timeout),
+                  terminal,
+                  "held");
+      if (exit.isEmpty()) {
         terminal.problem("error: Others hold " + name + ".");
-        return ExitCode.COMPARE_FAILED;
       }
-      return new GuardedCommand(command).runHolding(taken.get(), terminal, "held");
+      return exit.orElse(ExitCode.COMPARE_FAILED);
     }
   }
 }

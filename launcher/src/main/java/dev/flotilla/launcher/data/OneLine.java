@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import tools.jackson.core.JacksonException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class OneLine {
   static final String MARK = "base64:";
+
+  private static final int MAX_SHOWN = 20;
 
   private OneLine() {}
 
@@ -44,6 +47,19 @@ final class OneLine {
     StringBuilder plain = new StringBuilder(message.length());
     message.codePoints().forEach(c -> plain.appendCodePoint(isControl(c) ? 0xFFFD : c));
     return plain.toString();
+  }
+
+  /** The start of a word from the input, for a message. */
+  static String shortened(String word) {
+    return word.length() > MAX_SHOWN ? word.substring(0, MAX_SHOWN) + "..." : word;
+  }
+
+  /** What the JSON parser found wrong, without its remarks on its own options. */
+  static String jsonProblem(JacksonException failure) {
+    return printable(
+        String.valueOf(failure.getOriginalMessage())
+            .replaceFirst(
+                "(?s) ?\\((start marker at|for \\w+ starting at|not recognized as).*", ""));
   }
 
   /** Control characters, and Unicode's line and paragraph separators. */

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.text.TextFile;
 import dev.flotilla.launcher.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,16 +25,21 @@ final class ValueInput {
   }
 
   /** Opens a file argument; null and - stand for standard input. */
-  static InputStream open(@Nullable Path file, Supplier<InputStream> standardInput)
-      throws IOException {
-    if (file == null || file.equals(Path.of("-"))) {
+  static InputStream open(@Nullable Path file, Supplier<InputStream> standardInput) {
+    if (file == null || isStandardInput(file)) {
       return standardInput.get();
     }
     try {
       return Files.newInputStream(file);
     } catch (NoSuchFileException e) {
       throw CommandFailure.failed("There is no file " + file + ".", "", e);
+    } catch (IOException e) {
+      throw CommandFailure.failed(file + " cannot be read: " + TextFile.why(e) + ".", "", e);
     }
+  }
+
+  static boolean isStandardInput(Path file) {
+    return file.equals(Path.of("-"));
   }
 
   static byte[] read(InputStream in) {

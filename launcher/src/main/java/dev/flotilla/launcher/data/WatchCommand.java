@@ -61,6 +61,9 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (count < 0 || (from != null && from < 0)) {
+      throw CommandFailure.usage("--count and --from must not be negative.", "");
+    }
     if (sharded && from != null) {
       throw CommandFailure.usage(
           "Sharded keys have no common revision to start from.", "Leave out --from.");

@@ -1,18 +1,16 @@
 package dev.flotilla.launcher.options;
 
+import dev.flotilla.tls.Pem;
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -93,7 +91,7 @@ public final class TlsOptions {
       return null;
     }
     try {
-      return GrpcSslContexts.forClient().trustManager(authorities.toFile()).build();
+      return GrpcSslContexts.forClient().trustManager(Pem.certificates(authorities)).build();
     } catch (IOException | IllegalArgumentException e) {
       throw unusable(authorities, e.toString());
     }
@@ -110,14 +108,11 @@ public final class TlsOptions {
   }
 
   private static SSLContext trusting(Path file) {
-    try (InputStream pem = Files.newInputStream(file)) {
+    try {
       KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
       authorities.load(null, null);
-      for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
+      for (Certificate one : Pem.certificates(file)) {
         authorities.setCertificateEntry(Integer.toString(authorities.size()), one);
-      }
-      if (authorities.size() == 0) {
-        throw unusable(file, "there is none");
       }
       TrustManagerFactory trust =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.options;
 
+import dev.flotilla.text.TextFile;
 import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.server.config.SmallFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -23,12 +23,26 @@ public final class TokenOption {
   public @Nullable String token() {
     if (file == null) {
       String token = System.getenv("FLOTILLA_TOKEN");
-      return token == null || token.isBlank() ? null : token.strip();
+      return token == null || token.isBlank() ? null : checked(token, "FLOTILLA_TOKEN");
     }
     try {
-      return SmallFile.read(file).strip();
+      return checked(TextFile.read(file), "--token-file");
     } catch (IOException e) {
-      throw CommandFailure.usage("--token-file: cannot be read: " + e, "");
+      throw CommandFailure.usage(
+          "--token-file: %s cannot be read: %s".formatted(file, TextFile.why(e)), "");
     }
+  }
+
+  /** The message does not show the text, which is secret. */
+  private static String checked(String text, String source) {
+    String token = text.strip();
+    if (!token.matches("\\p{Graph}+")) {
+      throw CommandFailure.usage(
+          "%s: expected a token and nothing else, found %s."
+              .formatted(
+                  source, token.isEmpty() ? "nothing" : "blanks, several lines or other signs"),
+          "");
+    }
+    return token;
   }
 }

@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.terminal;
 
+import java.util.Objects;
+import java.nio.channels.Pipe;
+import java.nio.ByteBuffer;
 import dev.flotilla.launcher.ExitCode;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -35,10 +38,24 @@ public final class CheckedOutput extends FilterOutputStream {
    */
   public int exitCode(int code) {
     IOException lost = failure;
-    if (code != ExitCode.DONE || lost == null || "Broken pipe".equals(lost.getMessage())) {
+    if (code != ExitCode.DONE || lost == null || isBrokenPipe(lost)) {
       return code;
     }
     System.err.println("error: Standard output cannot be written: " + lost.getMessage());
     return ExitCode.FAILED;
+  }
+
+  /** The JDK tells the cause only by a text in the user's language, so this breaks a pipe too. */
+  private static boolean isBrokenPipe(IOException failure) {
+    try {
+      Pipe pipe = Pipe.open();
+      pipe.source().close();
+      try (Pipe.SinkChannel sink = pipe.sink()) {
+        sink.write(ByteBuffer.allocate(1));
+      }
+      return false;
+    } catch (IOException broken) {
+      return Objects.equals(broken.getMessage(), failure.getMessage());
+    }
   }
 }

@@ -19,22 +19,23 @@ import sun.misc.Signal;
 public final class StopSignals {
   private final CompletableFuture<String> reason = new CompletableFuture<>();
   private final AtomicInteger interrupts = new AtomicInteger();
+  private volatile int exitCode = ExitCode.INTERRUPTED;
   private volatile Runnable beforeHalt = () -> {};
 
   public static StopSignals install() {
     StopSignals signals = new StopSignals();
-    Signal.handle(new Signal("TERM"), signal -> signals.stop("SIGTERM"));
+    Signal.handle(new Signal("TERM"), signal -> signals.stop(signal, "SIGTERM"));
     // The terminal sends Ctrl-C to the whole process group, but the supervisor decides when each
     // child stops. The start script therefore ignores SIGINT for supervised children, and the JVM
     // then refuses a handler.
     if (System.getenv("FLOTILLA_SUPERVISED") == null) {
       Signal.handle(new Signal("INT"), signal -> signals.interrupt());
-      Signal.handle(new Signal("HUP"), signal -> signals.stop("the terminal was closed"));
+      Signal.handle(new Signal("HUP"), signal -> signals.stop(signal, "the terminal was closed"));
     }
     return signals;
   }
 
-  /** Sets an action to run before a second Ctrl-C halts the process. It must not block. */
+  /** Sets an action to run before a second Ctrl-C halts the process. It must return soon. */
   public void beforeHalt(Runnable action) {
     beforeHalt = action;
   }
@@ -45,6 +46,16 @@ public final class StopSignals {
       Runtime.getRuntime().halt(ExitCode.INTERRUPTED);
     }
     stop("Ctrl-C");
+  }
+
+  private void stop(Signal signal, String why) {
+    exitCode = 128 + signal.getNumber();
+    stop(why);
+  }
+
+  /** The exit code of a process that the signal received ends, as shells report it. */
+  public int exitCode() {
+    return exitCode;
   }
 
   /** Requests a stop. Later reasons are ignored. */

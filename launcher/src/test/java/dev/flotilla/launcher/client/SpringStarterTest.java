@@ -1,5 +1,10 @@
 package dev.flotilla.launcher.client;
 
+import org.springframework.cache.interceptor.SimpleKey;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.time.Instant;
+import java.math.BigDecimal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -111,6 +116,122 @@ final class SpringStarterTest {
     assertThat(cache("a").retrieve(1).join()).isNull();
     assertThat(cache("a/b").putIfAbsent(1, "second").get()).isEqualTo("first");
     assertThatThrownBy(() -> cache("a").get(new Object())).hasMessageContaining("toString");
+  }
+
+  private record Point(int x, Object y) {}
+
+  /** Has no toString, and the same hash code for every value. */
+  private static final class Colliding {
+    private final int id;
+
+    Colliding(int id) {
+      this.id = id;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Colliding that && that.id == id;
+    }
+
+    @Override
+    public int hashCode() {
+      return 1;
+    }
+  }
+
+  private static List<Object> differentKeys() {
+    return List.of(
+        new SimpleKey("a, b", "c"),
+        new SimpleKey("a", "b, c"),
+        new SimpleKey("a", null),
+        new SimpleKey("a", "null"),
+        new SimpleKey(new Colliding(1), 0),
+        new SimpleKey(new Colliding(2), 0),
+        new SimpleKey(new int[] {1}, 0),
+        SimpleKey.EMPTY,
+        new Colliding(1),
+        1,
+        1L,
+        "1",
+        '1',
+        new BigDecimal("1"),
+        new Point(1, 2),
+        new Point(1, "2"),
+        List.of("a", "b"),
+        List.of("a, b"),
+        Set.of("a", "b"),
+        Map.of("a", "b"),
+        Instant.ofEpochMilli(1),
+        Instant.ofEpochMilli(2),
+        "",
+        "?",
+        "\ud83d",
+        "k".repeat(5_000),
+        "k".repeat(5_001));
+  }
+
+  @Test
+  void differentKeysHaveDifferentEntriesAndEqualKeysTheSame() {
+    Cache cache = cache("keys");
+    List<Object> keys = differentKeys();
+    for (int i = 0; i < keys.size(); i++) {
+      cache.put(keys.get(i), i);
+    }
+    assertThat(differentKeys().stream().map(key -> cache.get(key, Integer.class)))
+        .containsExactlyElementsOf(IntStream.range(0, keys.size()).boxed().toList());
+    for (List<String> order : List.of(List.of("a", "b"), List.of("b", "a"))) {
+      assertThat(cache.get(new LinkedHashSet<>(order), Integer.class))
+          .isEqualTo(keys.indexOf(Set.of("a", "b")));
+    }
+    assertThat(cache.evictIfPresent(1L)).isTrue();
+    assertThat(cache.evictIfPresent(1L)).isFalse();
+  }
+
+  @Test
+  void anArgumentWithoutAValueIsNeverAHit() {
+    assertThat(cache("identity").get(new SimpleKey(new Object(), 1), () -> "a")).isEqualTo("a");
+    assertThat(cache("identity").get(new SimpleKey(new Object(), 1), () -> "b")).isEqualTo("b");
+  }
+
+  @Test
+  void anEntryThatCannotBeReadIsAMiss() {
+    application.getBean(FlotillaClient.class).put("cache/old/k", "of another version");
+    assertThat(cache("old").get("k")).isNull();
+    assertThat(cache("old").putIfAbsent("k", "new")).isNull();
+    assertThat(cache("old").get("k", String.class)).isEqualTo("new");
+  }
+
+  @Test
+  void aValueThatIsTooLargeIsNotStoredAndLeavesNoOlderOne() {
+    for (int bytes : List.of(2 << 20, 20 << 20)) {
+      cache("large").put("k", "small");
+      assertThat(cache("large").putIfAbsent("k", new byte[bytes]).get()).isEqualTo("small");
+      cache("large").put("k", new byte[bytes]);
+      assertThat(cache("large").get("k")).isNull();
+      assertThat(cache("large").get("k", () -> new byte[bytes]).length).isEqualTo(bytes);
+    }
+  }
+
+  @Test
+  void putIfAbsentSaysStoredOnlyWhenItStored() {
+    Cache cache = cache("race");
+    CompletableFuture<Long> stored =
+        CompletableFuture.supplyAsync(
+            () -> IntStream.range(0, 100).filter(i -> cache.putIfAbsent("k", i) == null).count());
+    long evicted = 0;
+    while (!stored.isDone()) {
+      evicted += cache.evictIfPresent("k") ? 1 : 0;
+    }
+    evicted += cache.evictIfPresent("k") ? 1 : 0;
+    assertThat(stored.join()).isEqualTo(evicted);
+  }
+
+  @Test
+  void aFutureFailsWithTheLoadersOwnException() {
+    IOException original = new IOException("the shop is closed");
+    CompletableFuture<String> result =
+        cache("failing").retrieve("k", () -> CompletableFuture.failedFuture(original));
+    assertThat(result.handle((_, failure) -> failure).join()).isSameAs(original);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import java.nio.charset.Charset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.ExitCode;
@@ -164,5 +165,26 @@ class BatchCommandTest {
     assertThat(run.outLines().get(1)).startsWith("2: failed: It is too long");
     assertThat(balancer.text("a")).isEqualTo("1");
     assertThat(balancer.text("c")).isEqualTo("x\r1");
+  }
+
+  @Test
+  void aFileFromWindowsOrAnOldMacIsReadAsACleanOne() throws IOException {
+    for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
+      balancer.values.clear();
+      Path file =
+          Files.writeString(temp.resolve("saved"), "\ufeffset\ta \u00fc\r\rSET b 2\r", charset);
+      assertThat(batch("", file.toString())).as(run.out()).isEqualTo(ExitCode.DONE);
+      assertThat(List.of(balancer.text("a"), balancer.text("b"))).containsExactly("\u00fc", "2");
+    }
+  }
+
+  @Test
+  void aLineInAnotherEncodingFailsAlone() throws IOException {
+    Path file =
+        Files.writeString(
+            temp.resolve("saved"), "SET a \u00fc\nSET b 2", StandardCharsets.ISO_8859_1);
+    assertThat(batch("", file.toString())).isEqualTo(ExitCode.FAILED);
+    assertThat(run.outLines().getFirst()).startsWith("1: failed: It is not UTF-8 text");
+    assertThat(balancer.values).containsOnlyKeys("b");
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.server.json.Json;
@@ -16,7 +17,7 @@ class BatchLineFuzzTest {
   void textLines() {
     Fuzzer.of("batch lines")
         .examples("SET a 1", "get \u00fc", "  Delete \t a  ", "# SET a 1")
-        .run(input -> accept(BatchLine.parse(7, input, false)));
+        .run(input -> accept(BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), false)));
   }
 
   @Test
@@ -26,7 +27,7 @@ class BatchLineFuzzTest {
             "{\"op\":\"put\",\"key\":\"a\",\"value\":\"\\u00fc\",\"ttl\":\"5m\"}",
             "{\"op\":\"get\",\"key_base64\":\"YWI=\"}",
             "{\"op\":\"delete\",\"key\":\"a\",\"if_revision\":3}")
-        .run(input -> accept(BatchLine.parse(7, input, true)));
+        .run(input -> accept(BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), true)));
   }
 
   @Test
@@ -41,7 +42,12 @@ class BatchLineFuzzTest {
         .run(input -> {
           JsonNode line = Json.MAPPER.readTree(input);
           boolean isPast = line.path("expires_at_millis").asLong(1) <= 0;
-          assertThat(ExportedKey.request(line, 1_700_000_000_000L).isPresent() && isPast).isFalse();
+          assertThat(
+                  ExportedKey.parse(line, 1_700_000_000_000L)
+                          .request(1_700_000_000_000L)
+                          .isPresent()
+                      && isPast)
+              .isFalse();
         });
   }
 

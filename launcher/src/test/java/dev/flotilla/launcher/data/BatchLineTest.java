@@ -2,13 +2,12 @@ package dev.flotilla.launcher.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class BatchLineTest {
   private static Optional<BatchLine> parse(boolean json, String line) {
-    return BatchLine.parse(7, line.getBytes(StandardCharsets.UTF_8), json);
+    return BatchLine.parse(7, line, json);
   }
 
   /** What is sent for a line, or why it is not. */
@@ -57,12 +56,6 @@ class BatchLineTest {
     assertThat(text("DELTE a")).contains("There is no DELTE (did you mean DELETE?)");
     assertThat(text("x".repeat(1_000))).hasSizeLessThan(200);
     assertThat(text("\u001b[31m a")).contains("base64:").doesNotContain("\u001b");
-  }
-
-  @Test
-  void bytesThatAreNoTextAreRefused() {
-    assertThat(BatchLine.parse(7, new byte[] {'G', 'E', 'T', ' ', (byte) 0xff}, false))
-        .hasValueSatisfying(line -> assertThat(line.problem()).contains("not UTF-8 text"));
   }
 
   @Test

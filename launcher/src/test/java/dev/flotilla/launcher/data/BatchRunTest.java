@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.flotilla.launcher.CommandFailure;
 import dev.flotilla.launcher.ExitCode;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +53,7 @@ class BatchRunTest {
   private void lines(String... lines) {
     for (String line : lines) {
       number++;
-      BatchLine.parse(number, line.getBytes(StandardCharsets.UTF_8), false).ifPresent(run::add);
+      BatchLine.parse(number, line, false).ifPresent(run::add);
     }
   }
 
@@ -137,7 +136,7 @@ class BatchRunTest {
   @Test
   void fewerResultsThanOperationsAreAnUnknownOutcome() {
     BatchRun silent = new BatchRun((document, results) -> Optional.empty(), (line, result) -> {});
-    silent.add(BatchLine.parse(3, "SET a 1".getBytes(StandardCharsets.UTF_8), false).orElseThrow());
+    silent.add(BatchLine.parse(3, "SET a 1", false).orElseThrow());
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(silent::flush)
         .withMessageStartingWith("Line 3: ")

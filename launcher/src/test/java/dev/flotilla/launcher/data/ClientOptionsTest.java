@@ -35,6 +35,7 @@ class ClientOptionsTest {
     server.createContext(
         "/v1/kv/k",
         exchange -> {
+          exchange.getResponseHeaders().set("X-Flotilla-Group", "g1");
           exchange.sendResponseHeaders(200, 1);
           exchange.getResponseBody().write('v');
           exchange.close();

@@ -1,5 +1,17 @@
 package dev.flotilla.launcher.data;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.stream.Collectors;
+import java.util.OptionalLong;
+import java.util.Collections;
+import java.util.ArrayList;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.client.Request;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.Outcome;
@@ -10,9 +22,121 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FileImportTest {
-  private static void importOneKey(Outcome<WriteResult> outcome) {
+  private final List<Request<WriteResult>> sent = new ArrayList<>();
+
+  private static void importOneKey(Outcome<WriteResult> outcome) throws IOException {
     byte[] line = "{\"key\":\"a\",\"value\":\"b\"}".getBytes(StandardCharsets.UTF_8);
-    new FileImport(_ -> List.of(outcome), false).read(new ByteArrayInputStream(line));
+    new FileImport(_ -> List.of(outcome), false)
+        .read(null, () -> new ByteArrayInputStream(line), false);
+  }
+
+  private long written(byte[] input, boolean partial) throws IOException {
+    FileImport importer =
+        new FileImport(
+            batch -> {
+              sent.addAll(batch);
+              return Collections.nCopies(
+                  batch.size(), new Outcome.Applied<>(new WriteResult(1, false)));
+            },
+            false);
+    return importer.read(null, () -> new ByteArrayInputStream(input), partial).written();
+  }
+
+  private long written(String input) throws IOException {
+    return written(input.getBytes(StandardCharsets.UTF_8), false);
+  }
+
+  private static String export(int keys, int valueBytes) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ExportMarks.Writer writer = new ExportMarks.Writer(out);
+    byte[] value = "v".repeat(valueBytes).getBytes(StandardCharsets.UTF_8);
+    for (int i = 0; i < keys; i++) {
+      writer.add(new ExportedKey(new byte[] {(byte) ('a' + i)}, value, 1, OptionalLong.empty()));
+    }
+    writer.finish();
+    return out.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void everyPartOfAnExportIsRefusedBeforeAnythingIsWritten() throws IOException {
+    String whole = export(10, 1);
+    List<String> lines = whole.lines().toList();
+    for (String part :
+        List.of(
+            "",
+            "\n",
+            String.join("\n", lines.subList(0, 4)),
+            String.join("\n", lines.subList(3, 6)),
+            String.join("\n", lines.subList(6, 10)),
+            whole.substring(0, whole.length() - 5),
+            whole + lines.getFirst())) {
+      assertThatThrownBy(() -> written(part)).hasMessageStartingWith("The export is incomplete");
+    }
+    assertThat(sent).isEmpty();
+    assertThat(written(lines.getFirst().getBytes(StandardCharsets.UTF_8), true)).isEqualTo(1);
+    assertThat(written(new byte[0], true)).isZero();
+  }
+
+  @Test
+  void aLongStreamIsFoundIncompleteAtItsEnd() throws IOException {
+    String part = export(20, 1 << 20).lines().limit(19).collect(Collectors.joining("\n"));
+    assertThatThrownBy(() -> written(part)).hasMessageStartingWith("The export is incomplete");
+    assertThat(sent).hasSize(19);
+  }
+
+  @Test
+  void wholeExportsAreReadHoweverTheyWereSaved() throws IOException {
+    String whole = export(3, 1);
+    assertThat(written(export(0, 0))).isZero();
+    assertThat(written(whole + whole)).isEqualTo(6);
+    assertThat(written(String.join("\r", whole.lines().toList().reversed()))).isEqualTo(3);
+    assertThat(written(whole.replace(",", ",\r\n\t").getBytes(StandardCharsets.UTF_16), false))
+        .isEqualTo(3);
+    assertThat(written("{\"key\":\"a\",\"value\":\"b\",\"revision\":7}\n")).isEqualTo(1);
+  }
+
+  @Test
+  void everyLineOfAnExportIsAKey() throws IOException {
+    assertThat(export(3, 1).lines().map(Json.MAPPER::readTree))
+        .extracting(line -> line.path("key").asString() + line.path("value").asString())
+        .containsExactly("av", "bv", "cv");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"\"expires_at_millis\":3601000", "\"expiresAtMillis\":3601000", "\"ttl\":\"1h\""})
+  void everySpellingOfAnExpiryIsRead(String field) {
+    String line = "{\"keyBase64\":\"/w==\",\"value\":\"b\",\"size\":1," + field + "}";
+    ExportedKey key = ExportedKey.parse(Json.MAPPER.readTree(line), 1_000);
+    assertThat(key.expiresAtMillis()).hasValue(3_601_000);
+    assertThat(key.key()).containsExactly(0xff);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {"key":"a","value":"b","expires":5}         | there is no field expires
+          {"Key":"a","value":"b"}                     | did you mean key?
+          {"key":"a","value":5}                       | value is a number, not a string
+          {"key":"a","value":"b","value":"c"}         | Duplicate
+          {"key":"a","value":"b","value_base64":""}   | both value and value_base64
+          {"key":"a","value":"b","ttl":"soon"}        | ttl is not a duration
+          {"key":"\\ud83d","value":"b"}               | half of a surrogate pair
+          {"key":"a","size":70000}                    | only up to 64 KiB
+          [{"key":"a","value":"b"}]                   | begins a JSON array
+          {"key":"a" "value":"b"}                     | (line 2, column 12)
+          """)
+  void aBadLineIsRefusedWithItsCause(String line, String cause) {
+    assertThatThrownBy(() -> written("\n" + line)).hasMessageContainingAll("Line 2", cause);
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
+  void anotherEncodingIsNamed() {
+    byte[] line = "{\"key\":\"gr\u00fcn\",\"value\":\"\"}".getBytes(StandardCharsets.ISO_8859_1);
+    assertThatThrownBy(() -> written(line, false)).hasMessageContaining("line 1 is not UTF-8");
   }
 
   @Test

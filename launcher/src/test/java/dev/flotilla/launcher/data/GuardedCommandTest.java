@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -23,6 +24,10 @@ class GuardedCommandTest {
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private final StopSignals signals = new StopSignals();
 
+  private GuardedCommand.Held held() {
+    return new GuardedCommand.Held(42, () -> Duration.ofMinutes(1), lost, () -> {});
+  }
+
   private GuardedCommand shell(String script) {
     return new GuardedCommand(List.of("sh", "-c", script));
   }
@@ -30,7 +35,7 @@ class GuardedCommandTest {
   @Test
   void theProgramKnowsTheTokenAndItsExitCodeIsOurs() throws Exception {
     Path file = temp.resolve("token");
-    int exit = shell("echo $FLOTILLA_FENCING_TOKEN > " + file + "; exit 7").run(42, lost, signals);
+    int exit = shell("echo $FLOTILLA_FENCING_TOKEN > " + file + "; exit 7").run(held(), signals);
     assertThat(exit).isEqualTo(7);
     assertThat(file).hasContent("42");
   }
@@ -45,16 +50,24 @@ class GuardedCommandTest {
   }
 
   @Test
-  void theProgramEndsWhenTheLockIsLost() {
+  void theProgramIsKilledAtOnceWhenTheLockIsTakenAway() {
     Path file = temp.resolve("life");
     CompletableFuture.runAsync(() -> {
       await().until(() -> Files.exists(file) && Files.size(file) > 0);
       lost.complete(null);
     });
-    assertThatThrownBy(() -> shell(endless(file)).run(1, lost, signals))
+    assertThatThrownBy(() -> shell(endless(file)).run(held(), signals))
         .isInstanceOf(CommandFailure.class)
         .hasMessageContaining("lost");
-    assertThat(file).hasContent("runs\nended");
+    assertThat(file).hasContent("runs");
+  }
+
+  @Test
+  void whatTheProgramLeavesBehindEndsBeforeTheLockIsReleased() throws Exception {
+    Path file = temp.resolve("pid");
+    String daemon = "(env -i setsid sleep 55 >/dev/null 2>&1 & echo $! > " + file + "); exit 3";
+    assertThat(shell(daemon).run(held(), signals)).isEqualTo(3);
+    assertThat(ProcessHandle.of(Long.parseLong(Files.readString(file).strip()))).isEmpty();
   }
 
   @Test
@@ -64,22 +77,23 @@ class GuardedCommandTest {
       await().until(() -> Files.exists(file) && Files.size(file) > 0);
       signals.stop("SIGTERM");
     });
-    assertThat(shell(endless(file)).run(1, lost, signals)).isEqualTo(ExitCode.DONE);
+    assertThat(shell(endless(file)).run(held(), signals)).isEqualTo(ExitCode.DONE);
     assertThat(file).hasContent("runs\nended");
   }
 
   @Test
   void aProgramThatIsNotThereIsNamed() {
-    assertThatThrownBy(() -> new GuardedCommand(List.of("no-such-program")).run(1, lost, signals))
+    assertThatThrownBy(() -> new GuardedCommand(List.of("no-such-program")).run(held(), signals))
         .hasMessageContaining("no-such-program");
   }
 
   /** Holds something in a process of its own. */
   static final class Holder {
     public static void main(String[] command) throws InterruptedException {
-      System.exit(
-          new GuardedCommand(List.of(command))
-              .run(1, new CompletableFuture<>(), StopSignals.install()));
+      GuardedCommand.Held renewed =
+          new GuardedCommand.Held(
+              1, () -> Duration.ofSeconds(10), new CompletableFuture<>(), () -> {});
+      System.exit(new GuardedCommand(List.of(command)).run(renewed, StopSignals.install()));
     }
   }
 

@@ -246,6 +246,33 @@ class ImportCommandTest {
   }
 
   @Test
+  void aScanWithValuesKeepsItsExpiry() throws IOException {
+    sourceClient.execute(Request.put("scanned/a", "x").ttl(Duration.ofHours(1)));
+    CommandRun scan = new CommandRun();
+    assertThat(scan.run("scan", "scanned/", "--values", "-o", "json", "-c", source.balancer))
+        .isZero();
+    imported(Files.writeString(temp.resolve("scan.jsonl"), scan.out()));
+    assertThat(targetClient.get("scanned/a").orElseThrow().timeToLive()).isPresent();
+  }
+
+  @Test
+  void aBatchTakesEveryOperationOfTheHttpApi() throws IOException {
+    Path file =
+        Files.writeString(
+            temp.resolve("operations.jsonl"),
+            """
+            {"op":"add","key":"n","delta":5,"min":0,"max":9}
+            {"op":"touch","key":"n","ttl":"1h"}
+            {"op":"delete","key":"n","return_value":true}
+            """);
+    CommandRun run = new CommandRun();
+    assertThat(run.run("batch", "--json", file.toString(), "-c", target.balancer)).isZero();
+    assertThat(run.out())
+        .matches(
+            "1: added, revision \\d+, sum 5\n2: touched, revision \\d+\n3: deleted, value 5\n");
+  }
+
+  @Test
   void anExportThatWasCutOffSaysWhere() throws IOException {
     Path file = temp.resolve("cut.jsonl");
     Files.writeString(file, "{\"key\":\"cut/a\",\"value\":\"1\"}\n{\"key\":\"cut/b\",\"va");

@@ -4,7 +4,7 @@ import dev.flotilla.balancer.http.HttpProblem;
 import java.util.OptionalLong;
 
 /** Parses durations such as {@code 30s}: a whole number and one of ms, s, m, h, d. */
-final class Durations {
+public final class Durations {
   private static final int MAX_DIGITS = 15;
   private static final long MAX_MILLIS = 1L << 53;
 
@@ -20,7 +20,7 @@ final class Durations {
   }
 
   /** Milliseconds, 1 or more. Empty when the text is not a duration or out of range. */
-  static OptionalLong parseMillis(String text) {
+  public static OptionalLong parseMillis(String text) {
     int digits = 0;
     while (digits < text.length() && text.charAt(digits) >= '0' && text.charAt(digits) <= '9') {
       digits++;

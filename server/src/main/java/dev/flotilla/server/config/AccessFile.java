@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.text.TextFile;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.AccessSource;
 import java.io.IOException;
@@ -45,9 +46,9 @@ public final class AccessFile implements AccessSource, AutoCloseable {
 
   private static String read(Path file) {
     try {
-      return SmallFile.read(file);
+      return TextFile.read(file);
     } catch (IOException e) {
-      throw new ConfigException(file.toString(), "cannot be read: " + e.getMessage(), e);
+      throw new ConfigException(file.toString(), "cannot be read: " + TextFile.why(e), e);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.server.config;
 
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.text.TextFile;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.server.config.external.PeersDocument;
@@ -45,6 +46,7 @@ public final class ClusterYaml {
   static final YAMLMapper MAPPER =
       YAMLMapper.builder()
           .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
+          .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
           .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
           .changeDefaultPropertyInclusion(
               included -> included.withValueInclusion(JsonInclude.Include.NON_EMPTY))
@@ -62,12 +64,12 @@ public final class ClusterYaml {
     Path absolute = file.toAbsolutePath().normalize();
     Path parent = absolute.getParent();
     try {
-      String text = SmallFile.read(file);
+      String text = TextFile.read(file);
       return parse(file.toString(), text, parent == null ? absolute : parent, overrides);
     } catch (NoSuchFileException e) {
       throw new ConfigException(file.toString(), "there is no such file", e);
     } catch (IOException e) {
-      throw new ConfigException(file.toString(), "cannot be read: " + e.getMessage(), e);
+      throw new ConfigException(file.toString(), "cannot be read: " + TextFile.why(e), e);
     }
   }
 
@@ -153,7 +155,8 @@ public final class ClusterYaml {
     add(
         module,
         GroupKind.class,
-        (text, _) -> Stream.of(GroupKind.values()).filter(k -> k.text().equals(text)).findFirst(),
+        (text, _) ->
+            Stream.of(GroupKind.values()).filter(k -> k.text().equalsIgnoreCase(text)).findFirst(),
         (kind, _) -> kind.text());
     add(
         module,

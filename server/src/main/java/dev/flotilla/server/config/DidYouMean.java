@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import java.util.Locale;
 import java.util.Collection;
 import java.util.Optional;
 
@@ -11,7 +12,8 @@ public final class DidYouMean {
     String best = null;
     int bestDistance = Math.max(2, word.length() / 3) + 1;
     for (String candidate : candidates) {
-      int distance = editDistance(word, candidate);
+      int distance =
+          editDistance(word.toLowerCase(Locale.ROOT), candidate.toLowerCase(Locale.ROOT));
       if (distance < bestDistance) {
         best = candidate;
         bestDistance = distance;

@@ -1,5 +1,8 @@
 package dev.flotilla.server.config;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.util.Locale;
 import java.util.IdentityHashMap;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
@@ -16,9 +19,14 @@ import tools.jackson.dataformat.yaml.YAMLParser;
 
 /**
  * A YAML or JSON document that knows the line of each value. Every scalar is text, because the type
- * of its key decides what {@code 1e3} or {@code no} means.
+ * of its key decides what {@code 1e3} or {@code no} means. Keys may have any letter case.
  */
 final class YamlTree {
+  /** Indentation, quoted text, which keeps its tabs, and all other tabs. */
+  private static final Pattern TABS =
+      Pattern.compile(
+          "(?m)(?<indentation>^[ \t]++(?=[^#\\s]))|\"(?:[^\"\\\\\n]++|\\\\.)*+\"|'[^'\n]*+'|(?<blanks>\t)");
+
   private final String name;
   private final IdentityHashMap<JsonNode, String> origins = new IdentityHashMap<>();
   private final ObjectNode root;
@@ -44,7 +52,40 @@ final class YamlTree {
     return name;
   }
 
+  /**
+   * JSON may have tabs wherever it has blanks, and YAML everywhere but in its indentation. The YAML
+   * parser refuses most of them.
+   */
+  private static String withoutTabs(String text) {
+    boolean isJson = text.stripLeading().startsWith("{");
+    return TABS.matcher(text)
+        .replaceAll(found ->
+            found.group("blanks") != null || (isJson && found.group("indentation") != null)
+                ? " ".repeat(found.group().length())
+                : Matcher.quoteReplacement(found.group()));
+  }
+
   private ObjectNode parse(String text) {
+    try {
+      return parseYaml(text);
+    } catch (ConfigException e) {
+      if (!text.contains("\t") || e.getCause() == null) {
+        throw e;
+      }
+      return parseYaml(withoutTabs(text));
+    }
+  }
+
+  private static String problem(MarkedYamlEngineException yaml, String text) {
+    boolean hasTab =
+        yaml.getProblemMark()
+            .flatMap(mark -> text.lines().skip(mark.getLine()).findFirst())
+            .filter(line -> line.matches(" *\t.*"))
+            .isPresent();
+    return hasTab ? "the line is indented with a tab; use spaces" : yaml.getProblem();
+  }
+
+  private ObjectNode parseYaml(String text) {
     try (JsonParser parser = ClusterYaml.MAPPER.createParser(text)) {
       if (parser.nextToken() == null) {
         throw new ConfigException(
@@ -63,7 +104,7 @@ final class YamlTree {
       throw e.getCause() instanceof MarkedYamlEngineException yaml
           ? new ConfigException(
               name + yaml.getProblemMark().map(mark -> ":" + (mark.getLine() + 1)).orElse(""),
-              "not valid YAML: " + yaml.getProblem(),
+              "not valid YAML: " + problem(yaml, text),
               e)
           : new ConfigException(
               place(e.getLocation()), "not valid YAML: " + e.getOriginalMessage(), e);
@@ -94,7 +135,7 @@ final class YamlTree {
   private ObjectNode mapping(JsonParser parser) {
     ObjectNode mapping = JsonNodeFactory.instance.objectNode();
     while (parser.nextToken() != JsonToken.END_OBJECT) {
-      String key = parser.currentName();
+      String key = parser.currentName().toLowerCase(Locale.ROOT);
       String where = place(parser.currentTokenLocation());
       parser.nextToken();
       JsonNode earlier = mapping.get(key);

@@ -1,0 +1,199 @@
+package dev.flotilla.spring;
+
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.io.OutputStream;
+import java.io.Serializable;
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names cache keys, in the same way in every JVM. A short string is its own name. Any other key is
+ * named by a hash of its types and contents, because {@code toString()} gives {@code 1L} and {@code
+ * "1"} the same text, and Java's serialization gives equal sets different bytes.
+ */
+final class CacheKeys {
+  private static final String HASHED = "#";
+  private static final int MAX_PLAIN_CHARS = 200;
+  private static final int MAX_DEPTH = 50;
+  private static final int MAX_PARTS = 100_000;
+
+  /** The objects that are being hashed, outermost first. */
+  private final List<Object> path = new ArrayList<>();
+
+  private int parts;
+
+  private static final class NoValueException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
+
+  private CacheKeys() {}
+
+  /**
+   * Empty if a part of the key has only an identity, which no other JVM shares, or is too large.
+   */
+  static Optional<String> name(Object key) {
+    if (key instanceof String text
+        && text.length() <= MAX_PLAIN_CHARS
+        && !text.startsWith(HASHED)
+        && StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      return Optional.of(text);
+    }
+    try {
+      return Optional.of(HASHED + HexFormat.of().formatHex(new CacheKeys().hash(key)));
+    } catch (NoValueException e) {
+      return Optional.empty();
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // a cycle leads back to the same object
+  private byte[] hash(@Nullable Object value) {
+    if (value == null) {
+      return combine("null", List.of());
+    }
+    for (int i = 0; i < path.size(); i++) {
+      if (path.get(i) == value) {
+        return combine("cycle " + i, List.of());
+      }
+    }
+    if (path.size() == MAX_DEPTH || ++parts > MAX_PARTS) {
+      throw new NoValueException();
+    }
+    path.add(value);
+    byte[] hash = hashContents(value);
+    path.removeLast();
+    return hash;
+  }
+
+  private byte[] hashContents(Object value) {
+    Class<?> type = value.getClass();
+    return switch (value) {
+      case String text -> text("String", text);
+      case byte[] bytes -> combine("byte[]", List.of(bytes));
+      case Enum<?> constant -> text(constant.getDeclaringClass().getName(), constant.name());
+      case Class<?> named -> text("Class", named.getName());
+      case Path file -> text("Path", file.toString());
+      case Charset charset -> text("Charset", charset.name());
+      case Optional<?> optional -> combine("Optional", all(optional.stream()));
+      case Set<?> set -> combine("Set", unordered(set));
+      case Map<?, ?> map -> combine("Map", unordered(map.entrySet()));
+      case Map.Entry<?, ?> entry ->
+          combine("Entry", all(Stream.of(entry.getKey(), entry.getValue())));
+      case List<?> list -> combine("List", all(list.stream()));
+      case Collection<?> other -> combine(type.getName(), all(other.stream()));
+      case Object array when type.isArray() ->
+          combine(
+              type.getName(),
+              all(IntStream.range(0, Array.getLength(array)).mapToObj(i -> Array.get(array, i))));
+      case Object other when type.isHidden() || !isValue(type) -> throw new NoValueException();
+      case Serializable serializable when isOfJdk(type) -> serialized(serializable);
+      default -> combine(type.getName(), all(fields(value).stream()));
+    };
+  }
+
+  private List<byte[]> all(Stream<?> values) {
+    return values.map(this::hash).toList();
+  }
+
+  private List<byte[]> unordered(Set<?> values) {
+    return all(values.stream()).stream().sorted(Arrays::compare).toList();
+  }
+
+  private static boolean isOfJdk(Class<?> type) {
+    return type.getClassLoader() == null
+        || ClassLoader.getPlatformClassLoader().equals(type.getClassLoader());
+  }
+
+  private static boolean isValue(Class<?> type) {
+    return overrides(type, "equals", Object.class) || overrides(type, "toString");
+  }
+
+  static boolean overrides(Class<?> type, String method, Class<?>... parameters) {
+    try {
+      return type.getMethod(method, parameters).getDeclaringClass() != Object.class;
+    } catch (NoSuchMethodException e) {
+      throw new IllegalArgumentException(method, e);
+    }
+  }
+
+  private static List<@Nullable Object> fields(Object value) {
+    List<@Nullable Object> values = new ArrayList<>();
+    for (Class<?> type = value.getClass(); type != null; type = type.getSuperclass()) {
+      Field[] fields = type.getDeclaredFields();
+      Arrays.sort(fields, Comparator.comparing(Field::getName));
+      for (Field field : fields) {
+        if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) != 0) {
+          continue;
+        }
+        // The enclosing instance of an inner class is not a part of its value.
+        if (field.getName().startsWith("this$")) {
+          continue;
+        }
+        try {
+          field.trySetAccessible();
+          values.add(field.get(value));
+        } catch (IllegalAccessException e) {
+          throw new NoValueException();
+        }
+      }
+    }
+    // Without fields, the state of a class of the JDK is out of sight.
+    if (values.isEmpty() && isOfJdk(value.getClass())) {
+      throw new NoValueException();
+    }
+    return values;
+  }
+
+  /** For the JDK's numbers, dates and the like, whose fields are closed to reflection. */
+  private static byte[] serialized(Serializable value) {
+    MessageDigest digest = sha256();
+    try (ObjectOutputStream out =
+        new ObjectOutputStream(new DigestOutputStream(OutputStream.nullOutputStream(), digest))) {
+      out.writeObject(value);
+    } catch (IOException e) {
+      throw new NoValueException();
+    }
+    return digest.digest();
+  }
+
+  private static byte[] text(String type, String text) {
+    ByteBuffer chars = ByteBuffer.allocate(2 * text.length());
+    chars.asCharBuffer().put(text);
+    return combine(type, List.of(chars.array()));
+  }
+
+  private static byte[] combine(String type, List<byte[]> parts) {
+    MessageDigest digest = sha256();
+    digest.update((type + "\n").getBytes(StandardCharsets.UTF_8));
+    parts.forEach(digest::update);
+    return digest.digest();
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has SHA-256", e);
+    }
+  }
+}

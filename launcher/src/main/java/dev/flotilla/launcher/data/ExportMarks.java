@@ -1,0 +1,78 @@
+package dev.flotilla.launcher.data;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * What shows that an export is complete. Every line has the field {@value #MARK}, and the last one
+ * has the number of lines in {@value #TOTAL}. An export without keys is a single space, because no
+ * output at all is what a failed export leaves.
+ *
+ * <p>The marks are fields and not lines of their own, so that programs can treat each line as a
+ * key. Exports may be sorted or joined. Lines without a mark are not counted.
+ */
+final class ExportMarks {
+  static final String MARK = "export";
+  static final String TOTAL = "export_keys";
+  static final String NO_KEYS = " ";
+
+  private long marked;
+  private long announced;
+
+  /** Writes the lines of an export. It holds back the latest one, which may be the last. */
+  static final class Writer {
+    private final OutputStream out;
+    private @Nullable ObjectNode latest;
+    private long count;
+
+    Writer(OutputStream out) {
+      this.out = out;
+    }
+
+    long count() {
+      return count;
+    }
+
+    void add(ExportedKey key) throws IOException {
+      if (latest != null) {
+        write(latest + "\n");
+      }
+      latest = key.toJson().put(MARK, true);
+      count++;
+    }
+
+    void finish() throws IOException {
+      write(latest == null ? NO_KEYS : latest.put(TOTAL, count) + "\n");
+      out.flush();
+    }
+
+    private void write(String text) throws IOException {
+      out.write(text.getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  void count(JsonNode line) {
+    marked += line.has(MARK) ? 1 : 0;
+    announced += line.path(TOTAL).asLong(0);
+  }
+
+  boolean sawMarks() {
+    return marked > 0;
+  }
+
+  /** Why the lines counted are not a whole export; empty if they are, or have no marks. */
+  Optional<String> problem() {
+    if (marked == announced) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        marked > announced
+            ? "it has %,d keys, but not the last line of their export".formatted(marked)
+            : "it has %,d of %,d keys".formatted(marked, announced));
+  }
+}

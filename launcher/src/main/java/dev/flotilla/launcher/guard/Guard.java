@@ -1,0 +1,128 @@
+package dev.flotilla.launcher.guard;
+
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import sun.misc.Signal;
+
+/** The process that runs the command. It uses only the JDK, so that it starts quickly. */
+public final class Guard {
+  /** The command gets SIGTERM this long before the lease ends, and SIGKILL a second before. */
+  private static final long TERMINATE_MARGIN = Duration.ofMillis(2_500).toNanos();
+
+  private static final long KILL_MARGIN = Duration.ofSeconds(1).toNanos();
+
+  /** The time between SIGTERM and SIGKILL while the lease is renewed. */
+  private static final long GRACE = Duration.ofSeconds(10).toNanos();
+
+  private static final long STOPPING_POLL = Duration.ofMillis(10).toNanos();
+  private static final int TERMINATED = 128 + 15;
+
+  private final LineChannel holder;
+  private final BlockingQueue<String> events = new LinkedBlockingQueue<>(1_000);
+  private long deadline;
+  private boolean hasDeadline;
+  private boolean mustStop;
+  private boolean mustKill;
+
+  private Guard(LineChannel holder) {
+    this.holder = holder;
+  }
+
+  /** The arguments are the holder's socket, then the command. */
+  public static void main(String[] arguments) throws IOException, InterruptedException {
+    SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(arguments[0]));
+    Guard guard = new Guard(new LineChannel(socket));
+    for (String name : List.of("INT", "TERM", "HUP")) {
+      Signal.handle(new Signal(name), _ -> guard.post("stop"));
+    }
+    Thread.ofPlatform().daemon().start(guard::listen);
+    guard.holder.send(guard.run(List.of(arguments).subList(1, arguments.length)));
+    // An orderly exit would wait for the thread that reads the socket.
+    Runtime.getRuntime().halt(0);
+  }
+
+  private void listen() {
+    holder.forEachLine(this::post);
+    post("stop"); // the holder is gone
+  }
+
+  private void post(String event) {
+    try {
+      events.put(event);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns the last line for the holder. */
+  private String run(List<String> command) throws InterruptedException {
+    ProcessTree tree = new ProcessTree();
+    while (!mustStop && (!hasDeadline || timeLeft() <= TERMINATE_MARGIN)) {
+      awaitEvents(GRACE); // a renewal, or the news that the lease has ended
+    }
+    if (mustStop) {
+      return mustKill ? "expired" : "ended " + TERMINATED;
+    }
+    ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    CallerEnvironment.restore(builder.environment());
+    Process process;
+    try {
+      process = tree.start(builder);
+    } catch (IOException e) {
+      return "failed " + e.getMessage();
+    }
+    holder.send("started " + process.pid());
+    var _ = process.onExit().thenRun(() -> post("stop"));
+    while (!mustStop && timeLeft() > TERMINATE_MARGIN) {
+      awaitEvents(timeLeft() - TERMINATE_MARGIN);
+      tree.reapOrphans(process);
+    }
+    boolean expired = process.isAlive() && (!mustStop || mustKill);
+    stop(tree, process);
+    return expired ? "expired" : "ended " + process.waitFor();
+  }
+
+  private void stop(ProcessTree tree, Process process) throws InterruptedException {
+    long began = System.nanoTime();
+    boolean terminated = false;
+    boolean warned = false;
+    while (!tree.hasEnded(process)) {
+      long stopping = System.nanoTime() - began;
+      if (mustKill || stopping >= GRACE || timeLeft() <= KILL_MARGIN) {
+        tree.signal(ProcessHandle::destroyForcibly);
+      } else if (!terminated) {
+        tree.signal(ProcessHandle::destroy);
+        terminated = true;
+      }
+      if (stopping >= 2 * GRACE && !warned) {
+        System.err.println("warning: a process of the command cannot be killed; waiting for it");
+        warned = true;
+      }
+      awaitEvents(warned ? KILL_MARGIN : STOPPING_POLL);
+    }
+  }
+
+  private long timeLeft() {
+    return deadline - System.nanoTime();
+  }
+
+  private void awaitEvents(long nanos) throws InterruptedException {
+    for (String event = events.poll(nanos, TimeUnit.NANOSECONDS);
+        event != null;
+        event = events.poll()) {
+      if (event.startsWith("deadline ")) {
+        deadline = Long.parseLong(event.substring("deadline ".length()));
+        hasDeadline = true;
+      } else {
+        mustStop = true;
+        mustKill |= event.equals("kill");
+      }
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package dev.flotilla.launcher.guard;
+
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.URISyntaxException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The holder's side of a {@link Guard}. */
+public final class GuardProcess {
+  private static final List<String> JVM_OPTIONS =
+      List.of(
+          "--enable-native-access=ALL-UNNAMED",
+          "-Xmx32m",
+          "-XX:+UseSerialGC",
+          "-XX:TieredStopAtLevel=1",
+          "-XX:-UsePerfData",
+          "-Xlog:disable",
+          "-XX:+DisplayVMOutputToStderr");
+
+  /** Smaller moves of the deadline come from reading the clock twice, not from a renewal. */
+  private static final long MIN_RENEWAL_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** How the command ended. By then none of its processes is alive. */
+  public sealed interface End {
+    record Exited(int code) implements End {}
+
+    /** It was stopped because the lease was about to end, or had ended. */
+    record Expired() implements End {}
+
+    record Failed(String message) implements End {}
+  }
+
+  private final Process guard;
+  private final LineChannel channel;
+  private final CompletableFuture<End> end = new CompletableFuture<>();
+  private volatile Optional<ProcessHandle> command = Optional.empty();
+  private Optional<Long> sentDeadline = Optional.empty();
+
+  private GuardProcess(Process guard, LineChannel channel) {
+    this.guard = guard;
+    this.channel = channel;
+  }
+
+  /** Starts the guard. It starts the command after the first {@link #extend}. */
+  public static GuardProcess start(List<String> command, long token) throws IOException {
+    Path folder = Files.createTempDirectory("flotilla-"); // only this user can enter it
+    Path socket = folder.resolve("guard");
+    try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      server.bind(UnixDomainSocketAddress.of(socket));
+      ProcessBuilder builder = new ProcessBuilder(commandLine(socket, command)).inheritIO();
+      builder.environment().put(CallerEnvironment.TOKEN, Long.toString(token));
+      Process guard = builder.start();
+      var _ = guard.onExit().thenRun(() -> close(server)); // ends the wait below
+      GuardProcess started = new GuardProcess(guard, new LineChannel(server.accept()));
+      Thread.ofVirtual().start(started::listen);
+      return started;
+    } finally {
+      Files.deleteIfExists(socket);
+      Files.deleteIfExists(folder);
+    }
+  }
+
+  private static void close(ServerSocketChannel server) {
+    try {
+      server.close();
+    } catch (IOException e) {
+      // It has no data to lose.
+    }
+  }
+
+  private static List<String> commandLine(Path socket, List<String> command) throws IOException {
+    List<String> line = new ArrayList<>();
+    line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    line.addAll(JVM_OPTIONS);
+    try {
+      Path jar = Path.of(Guard.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+      line.addAll(List.of("-cp", jar.toString(), Guard.class.getName(), socket.toString()));
+    } catch (URISyntaxException e) {
+      throw new IOException(e);
+    }
+    line.addAll(command);
+    return line;
+  }
+
+  private void listen() {
+    channel.forEachLine(line -> {
+      String rest = line.substring(line.indexOf(' ') + 1);
+      switch (line.split(" ", 2)[0]) {
+        case "started" -> command = ProcessHandle.of(Long.parseLong(rest));
+        case "ended" -> end.complete(new End.Exited(Integer.parseInt(rest)));
+        case "expired" -> end.complete(new End.Expired());
+        default -> end.complete(new End.Failed("The command does not start: " + rest));
+      }
+    });
+    if (!end.isDone()) {
+      killKnownProcesses();
+      end.complete(new End.Failed("The command was killed, because its guard process ended."));
+    }
+  }
+
+  private void killKnownProcesses() {
+    Stream.of(
+            guard.descendants(),
+            command.stream(),
+            command.stream().flatMap(ProcessHandle::descendants))
+        .flatMap(processes -> processes)
+        .toList()
+        .forEach(ProcessHandle::destroyForcibly);
+  }
+
+  /** Tells the guard when the lease ends, if that has changed. Call it often, from one thread. */
+  public void extend(Supplier<Duration> timeLeft) {
+    // The clock is read first: a pause in between then makes the deadline earlier, never later.
+    long now = System.nanoTime();
+    Duration left = timeLeft.get();
+    long deadline = now + left.toNanos();
+    if (left.isPositive()
+        && (sentDeadline.isEmpty() || deadline - sentDeadline.get() > MIN_RENEWAL_NANOS)) {
+      sentDeadline = Optional.of(deadline);
+      channel.send("deadline " + deadline);
+    }
+  }
+
+  /** SIGTERM now, SIGKILL later. */
+  public void stop() {
+    channel.send("stop");
+  }
+
+  public void kill() {
+    channel.send("kill");
+    if (!end.isDone()) {
+      killKnownProcesses(); // the guard may be paused
+    }
+  }
+
+  public CompletableFuture<End> end() {
+    return end.copy();
+  }
+}

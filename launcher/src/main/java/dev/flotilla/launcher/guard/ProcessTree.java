@@ -1,0 +1,91 @@
+package dev.flotilla.launcher.guard;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.io.IOException;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.invoke.MethodHandle;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * A command and all the processes that it starts.
+ *
+ * <p>On Linux this process becomes a subreaper: a process whose parent ends becomes its child, so
+ * not even a daemon leaves the tree. Other systems have no such call, and a process whose parent
+ * has ended before the stop is not found there.
+ */
+final class ProcessTree {
+  private static final boolean IS_LINUX = System.getProperty("os.name").equals("Linux");
+  private static final int PR_SET_CHILD_SUBREAPER = 36;
+  private static final int WNOHANG = 1;
+  private static final int ANY_CHILD = -1;
+
+  /** One signature for all calls, because linking each signature slows the start. */
+  private static final MethodHandle CALL = link();
+
+  /** The processes that got a signal and may still be alive. */
+  private final Set<ProcessHandle> signalled = new HashSet<>();
+
+  ProcessTree() {
+    if (IS_LINUX && call("prctl", PR_SET_CHILD_SUBREAPER, 1, 0) != 0) {
+      System.err.println("warning: processes that detach from the command cannot be followed");
+    }
+  }
+
+  /**
+   * Starts the command in the caller's process group, so that it can use the terminal. Then leaves
+   * that group, so that a signal to all of it, such as Ctrl-Z, spares this process.
+   */
+  Process start(ProcessBuilder command) throws IOException {
+    Process process = command.start();
+    call("setsid", 0, 0, 0);
+    return process;
+  }
+
+  /** Removes the adopted processes that have ended. The JDK does that for the command itself. */
+  void reapOrphans(Process command) {
+    ProcessHandle.current()
+        .children()
+        .filter(child -> child.pid() != command.pid())
+        .forEach(child -> call("waitpid", child.pid(), 0, WNOHANG));
+  }
+
+  void signal(Consumer<ProcessHandle> send) {
+    signalled.removeIf(process -> !process.isAlive());
+    ProcessHandle.current().descendants().forEach(signalled::add);
+    signalled.forEach(send);
+  }
+
+  boolean hasEnded(Process command) {
+    if (command.isAlive()) {
+      return false;
+    }
+    // A list of processes can miss one that is just forking. The kernel's answer cannot.
+    int reaped;
+    do {
+      reaped = call("waitpid", ANY_CHILD, 0, WNOHANG);
+    } while (reaped > 0);
+    return reaped < 0 && signalled.stream().noneMatch(ProcessHandle::isAlive);
+  }
+
+  @SuppressWarnings("restricted")
+  private static MethodHandle link() {
+    return Linker.nativeLinker()
+        .downcallHandle(FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+  }
+
+  /** Calls the C library. Arguments are passed in registers, so surplus ones do no harm. */
+  private static int call(String function, long first, long second, long third) {
+    try {
+      return (int)
+          CALL.invokeExact(
+              Linker.nativeLinker().defaultLookup().findOrThrow(function), first, second, third);
+    } catch (Throwable e) {
+      throw new IllegalStateException("cannot call " + function, e);
+    }
+  }
+}

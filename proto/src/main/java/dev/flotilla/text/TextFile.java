@@ -1,0 +1,40 @@
+package dev.flotilla.text;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+
+/** Reads a small text file at once. */
+public final class TextFile {
+  public static final int MAX_BYTES = 4 << 20;
+
+  private TextFile() {}
+
+  /**
+   * The whole text, with an LF after each line.
+   *
+   * @throws IOException if the file is unreadable, larger than 4 MiB or not text; see {@link #why}
+   */
+  public static String read(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+      if (bytes.length > MAX_BYTES) {
+        throw new IOException("it has more than 4 MiB");
+      }
+      return new TextLines(new ByteArrayInputStream(bytes), MAX_BYTES).reader().readAllAsString();
+    }
+  }
+
+  /** Why a file cannot be read. For the most common causes the JDK's message is only the path. */
+  public static String why(IOException failure) {
+    return switch (failure) {
+      case NoSuchFileException _ -> "there is no such file";
+      case AccessDeniedException _ -> "permission denied";
+      default -> String.valueOf(failure.getMessage());
+    };
+  }
+}

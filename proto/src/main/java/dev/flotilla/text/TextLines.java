@@ -1,0 +1,149 @@
+package dev.flotilla.text;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Reader;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/**
+ * Reads the lines of a text in any {@link TextEncoding}. A line ends with LF or CR LF. A lone CR
+ * ends lines only in a text whose first line ends so; elsewhere it is part of its line.
+ */
+public final class TextLines {
+  private static final String BYTE_ORDER_MARK = "\ufeff";
+
+  private final InputStream in;
+  private final int maxLineBytes;
+  private final byte[] buffer = new byte[8_192];
+  private int position;
+  private int limit;
+  private long number;
+  private boolean returnEndsLines = true;
+
+  /** A line cannot be read as text. The lines after it can still be read. */
+  public static final class BadLineException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private final String problem;
+
+    BadLineException(long number, String problem) {
+      super("line " + number + " " + problem);
+      this.problem = problem;
+    }
+
+    /** The message without its subject, as in {@code is too long}. */
+    public String problem() {
+      return problem;
+    }
+  }
+
+  /** The caller closes the stream. */
+  public TextLines(InputStream in, int maxLineBytes) throws IOException {
+    this.in = TextEncoding.toUtf8(in);
+    this.maxLineBytes = maxLineBytes;
+  }
+
+  /** The number of the line that was read last, from 1. */
+  public long number() {
+    return number;
+  }
+
+  /**
+   * The next line without its end; empty at the end of the text.
+   *
+   * @throws BadLineException when the line is too long or not UTF-8
+   */
+  public Optional<String> next() throws IOException {
+    if (peek() < 0) {
+      return Optional.empty();
+    }
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    while (peek() >= 0) {
+      int from = position;
+      while (position < limit && buffer[position] != '\n' && buffer[position] != '\r') {
+        position++;
+      }
+      if (line.size() <= maxLineBytes) {
+        line.write(buffer, from, position - from);
+      }
+      if (position < limit) {
+        if (readLineEnd()) {
+          break;
+        }
+        if (line.size() <= maxLineBytes) {
+          line.write('\r');
+        }
+      }
+    }
+    number++;
+    if (line.size() > maxLineBytes) {
+      throw new BadLineException(
+          number, "is too long: it has more than " + maxLineBytes + " bytes");
+    }
+    String text = decode(line.toByteArray());
+    // Files that were joined have their marks at the start of later lines.
+    return Optional.of(text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text);
+  }
+
+  /** Reads a CR or LF. False if it is a CR that belongs to the line. */
+  private boolean readLineEnd() throws IOException {
+    boolean isLineFeed = buffer[position++] == '\n';
+    if (!isLineFeed && peek() == '\n') {
+      position++;
+      isLineFeed = true;
+    }
+    if (isLineFeed && number == 0) {
+      returnEndsLines = false;
+    }
+    return isLineFeed || returnEndsLines || peek() < 0;
+  }
+
+  private int peek() throws IOException {
+    if (position == limit) {
+      position = 0;
+      limit = Math.max(0, in.read(buffer));
+    }
+    return position < limit ? buffer[position] & 0xff : -1;
+  }
+
+  private String decode(byte[] line) throws BadLineException {
+    ByteBuffer bytes = ByteBuffer.wrap(line);
+    CharBuffer text = CharBuffer.allocate(line.length);
+    if (StandardCharsets.UTF_8.newDecoder().decode(bytes, text, true).isError()) {
+      throw new BadLineException(
+          number,
+          ("is not UTF-8 text: it has the byte 0x%02X in column %d. If the file is in another"
+                  + " encoding, such as Windows-1252, save it as UTF-8")
+              .formatted(line[bytes.position()], text.position() + 1));
+    }
+    return text.flip().toString();
+  }
+
+  /** The remaining lines, each with an LF. A read never goes beyond the end of a line. */
+  public Reader reader() {
+    return new Reader() {
+      private CharBuffer line = CharBuffer.allocate(0);
+
+      @Override
+      public int read(char[] into, int offset, int length) throws IOException {
+        if (!line.hasRemaining()) {
+          Optional<String> next = next();
+          if (next.isEmpty()) {
+            return -1;
+          }
+          line = CharBuffer.wrap(next.get() + "\n");
+        }
+        int count = Math.min(length, line.remaining());
+        line.get(into, offset, count);
+        return count;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+}
