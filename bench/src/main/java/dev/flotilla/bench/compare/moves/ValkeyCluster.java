@@ -81,16 +81,12 @@ final class ValkeyCluster implements GrowingCluster {
   private static void launch(String program, Processes processes, int port, int busPort)
       throws IOException, InterruptedException {
     Path data = Files.createDirectory(processes.directory().resolve("valkey-" + port));
-    String options =
-        "--bind 127.0.0.1 --port %d --cluster-enabled yes --cluster-port %d --appendonly yes"
-            + " --repl-diskless-sync-delay 0 --cluster-allow-replica-migration no";
-    Process server =
-        processes.start(
-            "valkey-" + port,
-            concat(
-                List.of(program, "--dir", data.toString(), "--save", ""),
-                List.of(options.formatted(port, busPort).split(" "))),
-            Map.of());
+    List<String> command = new ArrayList<>(List.of(program, "--bind", "127.0.0.1"));
+    command.addAll(List.of("--port", "" + port, "--cluster-port", "" + busPort));
+    command.addAll(List.of("--dir", data.toString(), "--save", "", "--appendonly", "yes"));
+    command.addAll(List.of("--cluster-enabled", "yes", "--cluster-allow-replica-migration", "no"));
+    command.addAll(List.of("--repl-diskless-sync-delay", "0"));
+    Process server = processes.start("valkey-" + port, command, Map.of());
     // Only the server that was started here may be configured, not another one on its port.
     String itself = "process_id:" + server.pid() + "\r";
     Await.until(
