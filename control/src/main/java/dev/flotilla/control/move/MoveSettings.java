@@ -28,7 +28,7 @@ public record MoveSettings(
 
   public static final MoveSettings DEFAULT =
       new MoveSettings(
-          256, 32 << 20, 4, 256 << 10, 64 << 10, 1_000, 16 << 20, 20_000, Duration.ofMillis(300));
+          1_024, 32 << 20, 4, 256 << 10, 64 << 10, 1_000, 16 << 20, 20_000, Duration.ofMillis(300));
 
   public MoveSettings {
     if (maxSlots < 1

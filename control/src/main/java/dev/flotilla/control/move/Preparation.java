@@ -18,6 +18,9 @@ final class Preparation {
   /** Keys would expire that much early at the target, or its seal would wait that long. */
   private static final long MAX_SKEW_MILLIS = 200;
 
+  /** Before each move under load. However small a move is, every process reads a new table. */
+  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   /** Ends the survey of a slot that grows as fast as it is read. */
   private static final int MAX_SURVEY_STEPS = 4_096;
 
@@ -45,7 +48,18 @@ final class Preparation {
   /** Returns the move with a first part of its slots, and their size. */
   static CompletableFuture<Move> of(MoveContext context, Move wanted) {
     Preparation preparation = new Preparation(context, wanted);
-    return preparation.compareClocks().thenCompose(_ -> preparation.measure());
+    return preparation
+        .compareClocks()
+        .thenCompose(_ -> preparation.yieldToClients())
+        .thenCompose(_ -> preparation.measure());
+  }
+
+  private CompletableFuture<?> yieldToClients() {
+    if (!context.throttle().isLoaded(wanted)) {
+      return completedFuture(true);
+    }
+    slots = slots.subList(0, Math.clamp(context.settings().maxSlots() / 4, 1, slots.size()));
+    return context.timers().sleep(REST_NANOS);
   }
 
   private CompletableFuture<Long> compareClocks() {
@@ -77,9 +91,6 @@ final class Preparation {
   }
 
   private CompletableFuture<Move> measure() {
-    if (context.throttle().isLoaded(wanted)) {
-      slots = slots.subList(0, Math.clamp(context.settings().maxSlots() / 4, 1, slots.size()));
-    }
     return Timers.until(
             () -> steps.survey(wanted.getSource(), 0, slots, cursor).thenCompose(this::surveyed))
         .thenApply(_ ->

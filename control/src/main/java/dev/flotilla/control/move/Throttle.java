@@ -15,11 +15,12 @@ final class Throttle {
   /** Fewer requests a second leave so much room that a move need not hold back. */
   private static final long LOADED_PER_SECOND = 200;
 
-  private record Sample(long nanos, long requests, boolean loaded) {}
+  private record Sample(long nanos, long requests) {}
 
   private final MoveSettings settings;
   private final Timers timers;
   private final Map<Integer, Sample> samples = new TreeMap<>();
+  private final Map<Integer, Boolean> loaded = new TreeMap<>();
 
   /** When the work so far is paid for. */
   private long freeNanos;
@@ -35,21 +36,22 @@ final class Throttle {
     long now = timers.nanoTime();
     Sample last = samples.get(group);
     if (last == null || requests < last.requests()) {
-      samples.put(group, new Sample(now, requests, last != null && last.loaded()));
+      samples.put(group, new Sample(now, requests));
     } else if (now - last.nanos() >= SAMPLE_NANOS) {
       double perSecond =
           (requests - last.requests()) * (double) SECOND_NANOS / (now - last.nanos());
-      samples.put(group, new Sample(now, requests, perSecond >= LOADED_PER_SECOND));
+      samples.put(group, new Sample(now, requests));
+      loaded.put(group, perSecond >= LOADED_PER_SECOND);
     }
   }
 
+  /**
+   * A source counts as loaded until its rate is known, which takes a few pages. A target is asked
+   * only once in a move, so it counts as idle until then.
+   */
   boolean isLoaded(Move move) {
-    return isLoaded(move.getSource()) || isLoaded(move.getTarget());
-  }
-
-  private boolean isLoaded(int group) {
-    Sample sample = samples.get(group);
-    return sample != null && sample.loaded();
+    return loaded.getOrDefault(move.getSource(), true)
+        || loaded.getOrDefault(move.getTarget(), false);
   }
 
   /** Completes when the move may go on after this much work; at once without load. */

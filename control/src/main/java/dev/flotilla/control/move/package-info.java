@@ -51,9 +51,9 @@
  *
  * <h2>Clients first</h2>
  *
- * While a group serves clients, its moves take fewer slots, send smaller pages and share a rate
- * limit. Moves copy in parallel but freeze in turns, because a list needs a moment in which no
- * group is frozen.
+ * While a group serves clients, its moves wait before they begin, take fewer slots, send smaller
+ * pages and share a rate limit. Moves copy in parallel but freeze in turns, because a list needs a
+ * moment in which no group is frozen.
  *
  * <p>Nothing here has a thread or a clock. All calls and callbacks must come one at a time.
  */

@@ -76,7 +76,7 @@ class MoverTest {
     assertThat(scene.pauses).hasSameSizeAs(scene.completed);
     assertThat(scene.cluster.state.resharding().orElseThrow().getLongestPauseMicros())
         .isEqualTo(Collections.max(scene.pauses) / 1_000);
-    assertThat(scene.calls).isLessThanOrEqualTo(18 * scene.completed.size());
+    assertThat(scene.calls).isLessThanOrEqualTo(20 * scene.completed.size());
     assertThat(scene.storedKeys()).isEqualTo(500);
     assertThat(scene.completed.stream().mapToLong(Move::getKeys).sum())
         .isEqualTo(scene.group(3).leader.stats().keys());
@@ -99,7 +99,7 @@ class MoverTest {
     List<Integer> first = scene.cluster.state.slots().owners();
     scene.setWeight(3, 1);
     scene.drive();
-    scene.runUntil(() -> scene.completed.size() >= 2);
+    scene.runUntil(() -> !scene.completed.isEmpty());
     scene.setWeight(3, 0);
     scene.settle();
     assertThat(scene.cluster.state.slots().owners()).isEqualTo(first);
@@ -117,7 +117,8 @@ class MoverTest {
 
     MoveScene narrow = new MoveScene(1);
     narrow.settings =
-        new MoveSettings(4_096, 1 << 20, 1, 1 << 20, 100, 1_000, 1, 1, Duration.ofMillis(300));
+        new MoveSettings(
+            4_096, 1 << 20, 1, 1 << 20, 100, 1_000, 1 << 20, 20_000, Duration.ofMillis(300));
     narrow.setWeight(3, 1);
     narrow.drain(2);
     narrow.drive();
@@ -129,7 +130,7 @@ class MoverTest {
 
   @Test
   void aMoveStaysWithinItsSizeUnlessItIsOneLargerSlot() {
-    scene.settings = settings(20_000, 4_096, 1);
+    scene.settings = settings(20_000, 4_096, 20_000);
     scene.setWeight(3, 1);
     String large = scene.movingTag();
     fill(large, 100, 1_000);
@@ -230,7 +231,7 @@ class MoverTest {
 
   @Test
   void aFreezeWithoutASealIsAbortedAndTheSourceServesAgain() {
-    scene.settings = settings(1 << 30, 4_096, 1);
+    scene.settings = settings(1 << 30, 4_096, 20_000);
     scene.setWeight(3, 1);
     String tag = scene.movingTag();
     scene.afterStep = step -> scene.group(3).down |= step.hasFreeze();
@@ -278,7 +279,7 @@ class MoverTest {
   @Test
   void theSourceKeepsSlotsThatDifferFromTheSealedDigest() {
     fill("k", 300, 10);
-    scene.settings = settings(1 << 30, 1 << 20, 1);
+    scene.settings = settings(1 << 30, 1 << 20, 20_000);
     scene.tamper =
         bytes -> {
           MoveResult result = MoveScene.parse(MoveResult.parser(), bytes);
