@@ -31,6 +31,9 @@ public final class Watch {
   private final KeyInterval keys;
   private Cursor cursor;
 
+  /** The newest revision that the keyspace is known to have reached. */
+  private long reached;
+
   Watch(KeyspaceCalls calls, KeyInterval keys, long revision) {
     this.calls = calls;
     this.keys = keys;
@@ -58,8 +61,9 @@ public final class Watch {
    *
    * @return empty when none was seen in time
    * @throws NotAppliedException with the reason {@code INVALID} when the history from {@link
-   *     #revision} on has been compacted: list the keys and watch from there. With {@code
-   *     UNAVAILABLE} when the thread is interrupted or the client is closed
+   *     #revision} on has been compacted, or that revision is in the future: list the keys and
+   *     watch from there. With {@code UNAVAILABLE} when the thread is interrupted or the client is
+   *     closed
    */
   public List<Change> next(Duration timeout) {
     long startNanos = System.nanoTime();
@@ -71,6 +75,7 @@ public final class Watch {
           calls.history(cursor, keys, TimeUnit.NANOSECONDS.convert(left));
       if (batch.isPresent()) {
         cursor = batch.get().cursor();
+        checkNotAhead(batch.get().newest());
         if (!batch.get().events().isEmpty()) {
           return batch.get().events().stream().map(event -> change(event, event.getKv())).toList();
         }
@@ -78,6 +83,24 @@ public final class Watch {
       left = timeout.minusNanos(System.nanoTime() - startNanos);
     } while (left.isPositive());
     return List.of();
+  }
+
+  /**
+   * A revision that has not been reached is of another history, such as that before a restore. The
+   * watch would skip all changes up to it.
+   *
+   * @param seen the newest revision of some replica, which may lag
+   */
+  private void checkNotAhead(long seen) {
+    reached = Math.max(reached, seen);
+    if (cursor.next() - 1 > reached) {
+      reached = calls.revision();
+    }
+    if (cursor.next() - 1 > reached) {
+      throw new NotAppliedException(
+          Outcome.Reason.INVALID,
+          "revision %d is ahead of the keyspace, which is at %d".formatted(cursor.next(), reached));
+    }
   }
 
   /**

@@ -62,9 +62,11 @@ public record HistoryReader(MvccService service, int group, CallOptions options)
 
   /**
    * @param events all of the keys up to the cursor, in order; may be empty
+   * @param newest revision of the replica that answered
    * @param term of the replica that answered
    */
-  public record Batch(List<Event> events, Cursor cursor, long term) implements Result {}
+  public record Batch(List<Event> events, Cursor cursor, long newest, long term)
+      implements Result {}
 
   /**
    * The history at the given cursor is gone.
@@ -95,10 +97,11 @@ public record HistoryReader(MvccService service, int group, CallOptions options)
               || state.result().getStatus() != Status.STATUS_OK) {
             return CompletableFuture.completedFuture(unanswered(answer));
           }
-          boolean upToDate = state.result().getRevision() < from.next;
+          long newest = state.result().getRevision();
+          boolean upToDate = newest < from.next;
           Cursor now = new Cursor(from.next, Math.max(from.index, state.index()), upToDate);
           return upToDate
-              ? CompletableFuture.completedFuture(new Batch(List.of(), now, state.term()))
+              ? CompletableFuture.completedFuture(new Batch(List.of(), now, newest, state.term()))
               : read(now, keys, previous);
         });
   }
@@ -149,7 +152,8 @@ public record HistoryReader(MvccService service, int group, CallOptions options)
       return page(rest.build(), index, events);
     }
     Cursor cursor = new Cursor(next, index, next > result.getRevision());
-    return CompletableFuture.completedFuture(new Batch(events, cursor, answer.term()));
+    return CompletableFuture.completedFuture(
+        new Batch(events, cursor, result.getRevision(), answer.term()));
   }
 
   private static long bytesOf(List<Event> events) {

@@ -44,8 +44,10 @@ final class LeaderFinder {
   private final RouterEnvironment environment;
   private final Runnable onUnreachable;
 
-  /** Why no member could be reached in the last complete round; empty = some member answered. */
+  /** Why the last round found no leader; empty = nothing unusual, such as an election. */
   private volatile String trouble = "";
+
+  private volatile boolean wentBack;
 
   // Guarded by this.
   private @Nullable Round round;
@@ -108,8 +110,10 @@ final class LeaderFinder {
     final List<Runnable> waiting = new ArrayList<>();
     private int unanswered;
     private boolean anyReached;
+    private volatile long termAtStart;
 
     void start() {
+      termAtStart = leaders.term(group);
       List<GroupView.Member> targets;
       synchronized (LeaderFinder.this) {
         lastStartNanos = environment.ticker().nanoTime();
@@ -134,7 +138,18 @@ final class LeaderFinder {
 
     private void onReply(GroupView.Member member, Reply reply) {
       if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
+        if (reply.getTerm() < termAtStart) {
+          // No quorum confirms an old leader after a newer one was elected, within one history.
+          trouble =
+              ("its term went back from %d to %d, so the cluster was created anew or restored from"
+                      + " a copy; connect again, or restart the balancer")
+                  .formatted(termAtStart, reply.getTerm());
+          wentBack = true;
+          end(false);
+          return;
+        }
         trouble = "";
+        wentBack = false;
         Leader leader = new Leader(member.node(), reply.getTerm());
         // The leader may be missing in the known membership.
         members.admit(member.node(), member.address());
@@ -152,7 +167,7 @@ final class LeaderFinder {
       synchronized (LeaderFinder.this) {
         last = --unanswered == 0;
         anyReached |= reply.getError() != ErrorCode.ERROR_CODE_UNAVAILABLE;
-        if (last) {
+        if (last && !wentBack) {
           trouble = anyReached ? "" : reply.getMessage();
         }
       }

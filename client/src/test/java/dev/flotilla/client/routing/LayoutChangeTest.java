@@ -168,6 +168,14 @@ final class LayoutChangeTest extends RouterScene {
   }
 
   @Test
+  void aClusterThatWasCreatedAnewUnderItsOldNameIsCalledSo() {
+    nodes.lead(GROUP, 2, 1);
+    CompletableFuture<KvAnswer> answer = put("k");
+    time.pass(Duration.ofSeconds(6));
+    assertThat(failed(answer).message()).contains("term went back from 3 to 1");
+  }
+
+  @Test
   void rawBytesPassUnchanged() throws Exception {
     Command command = Command.newBuilder().setSeq(77).build();
     ByteString bytes = command.toByteString();

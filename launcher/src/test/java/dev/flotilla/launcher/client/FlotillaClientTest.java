@@ -468,6 +468,9 @@ class FlotillaClientTest {
     assertThatThrownBy(() -> watch.next(Duration.ofSeconds(30)))
         .isInstanceOf(NotAppliedException.class)
         .hasMessageContaining("ahead of the log");
+    assertThatThrownBy(() -> client.keyspace().watch("ahead", 50_000).next(Duration.ofSeconds(30)))
+        .isInstanceOf(NotAppliedException.class)
+        .hasMessageContaining("ahead of the keyspace");
   }
 
   @Test
