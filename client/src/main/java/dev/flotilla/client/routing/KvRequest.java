@@ -18,6 +18,11 @@ public sealed interface KvRequest {
     return false;
   }
 
+  /** An operation on one key. It is routed by that key, and follows it to another group. */
+  sealed interface OnKey extends KvRequest {
+    byte[] key();
+  }
+
   enum Op {
     PUT(true),
     DELETE(true),
@@ -63,7 +68,7 @@ public sealed interface KvRequest {
    */
   record Put(
       byte[] key, byte[] value, Precondition precondition, long ttlMillis, long restoredRevision)
-      implements KvRequest {
+      implements OnKey {
     public Put(byte[] key, byte[] value, Precondition precondition, long ttlMillis) {
       this(key, value, precondition, ttlMillis, 0);
     }
@@ -77,7 +82,7 @@ public sealed interface KvRequest {
   /**
    * @param returnValue whether to answer with the deleted value
    */
-  record Delete(byte[] key, Precondition precondition, boolean returnValue) implements KvRequest {
+  record Delete(byte[] key, Precondition precondition, boolean returnValue) implements OnKey {
     public Delete(byte[] key, Precondition precondition) {
       this(key, precondition, false);
     }
@@ -95,7 +100,7 @@ public sealed interface KvRequest {
    * @param returnValue whether to answer with the value
    */
   record Touch(byte[] key, Precondition precondition, long ttlMillis, boolean returnValue)
-      implements KvRequest {
+      implements OnKey {
     @Override
     public Op op() {
       return Op.TOUCH;
@@ -107,7 +112,7 @@ public sealed interface KvRequest {
    *
    * @param ttlMillis applies when the add creates the counter; 0 = no expiry
    */
-  record Add(byte[] key, long delta, long min, long max, long ttlMillis) implements KvRequest {
+  record Add(byte[] key, long delta, long min, long max, long ttlMillis) implements OnKey {
     @Override
     public Op op() {
       return Op.ADD;
@@ -120,7 +125,7 @@ public sealed interface KvRequest {
    *
    * @param maxValueBytes 0 = no value
    */
-  record Get(byte[] key, int maxValueBytes, Consistency consistency) implements KvRequest {
+  record Get(byte[] key, int maxValueBytes, Consistency consistency) implements OnKey {
     /** Every read may ask for a value of this size without reserving memory for it. */
     public static final int INLINE_BYTES = 16 << 10;
 

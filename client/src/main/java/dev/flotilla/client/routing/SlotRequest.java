@@ -36,11 +36,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int group(SlotTable slots) {
     return switch (request) {
-      case KvRequest.Put put -> slots.groupOf(Slots.of(put.key()));
-      case KvRequest.Delete delete -> slots.groupOf(Slots.of(delete.key()));
-      case KvRequest.Get get -> slots.groupOf(Slots.of(get.key()));
-      case KvRequest.Add add -> slots.groupOf(Slots.of(add.key()));
-      case KvRequest.Touch touch -> slots.groupOf(Slots.of(touch.key()));
+      case KvRequest.OnKey one -> slots.groupOf(Slots.of(one.key()));
       case KvRequest.Scan scan -> scan.group();
       case KvRequest.Probe probe -> probe.group();
     };

@@ -159,14 +159,11 @@ public final class Gate {
         KvAnswer.Failed failed = checkKey(put.key());
         yield failed != null ? failed : checkSize("value", put.value(), limits.maxValueBytes());
       }
-      case KvRequest.Delete delete -> checkKey(delete.key());
-      case KvRequest.Add add -> checkKey(add.key());
-      case KvRequest.Get get -> checkKey(get.key());
+      case KvRequest.OnKey one -> checkKey(one.key());
       case KvRequest.Scan scan ->
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
-      case KvRequest.Touch touch -> checkKey(touch.key());
       case KvRequest.Probe _ -> null;
     };
   }

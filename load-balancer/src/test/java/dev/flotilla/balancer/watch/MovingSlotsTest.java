@@ -344,6 +344,25 @@ final class MovingSlotsTest {
   }
 
   @Test
+  void aNewWatchDoesNotBeginBeforeAMoveInOneGroupAndAfterItInTheOther() {
+    cluster.addGroup(2);
+    pass(10);
+    cluster.router.warmUp();
+    pass(100);
+    cluster.delaysNanos.put(2, 300 * MILLI);
+    Client client = new Client().connect(true);
+    pass(10);
+    cluster.delaysNanos.clear();
+    incrementAndWait("k0");
+    cluster.move("k0", 2);
+    incrementAndWait("k0");
+    pass(300);
+    incrementAndWait("k0");
+    assertThat(client.of("k0")).containsExactly(3L);
+    assertThat(client.missed).isZero();
+  }
+
+  @Test
   void aWatchOutlivesAGroupThatItHasReadToTheEnd() {
     Client client = new Client().connect(true);
     pass(100);
