@@ -4,6 +4,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import java.util.UUID;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -140,6 +141,8 @@ final class ClientArchitectureTest {
         .orShould()
         .callMethod(Math.class, "random")
         .orShould()
+        .callMethod(UUID.class, "randomUUID")
+        .orShould()
         .callMethod(Thread.class, "start")
         .orShould()
         .callMethod(Thread.class, "sleep", long.class)
@@ -149,7 +152,7 @@ final class ClientArchitectureTest {
             "java\\.util\\.concurrent\\.(Executor.*|.*Executor|ForkJoin.*|ThreadLocalRandom)")
         .orShould()
         .dependOnClassesThat()
-        .haveNameMatching("java\\.util\\.(Random|Timer|UUID)|java\\.security\\.SecureRandom")
+        .haveNameMatching("java\\.util\\.(Random|Timer)|java\\.security\\.SecureRandom")
         .check(CLASSES);
   }
 }
