@@ -38,7 +38,7 @@ public final class ShardedWatch implements AutoCloseable {
 
   private volatile boolean closed;
 
-  private record Reading(KeyWatch watch, ChangeBuffer buffer) {}
+  private record Reading(KeyWatch watch, PendingChanges buffer) {}
 
   ShardedWatch(ClientRuntime cluster, KeyInterval keys, WatchPosition from) {
     this.cluster = cluster;
@@ -82,7 +82,7 @@ public final class ShardedWatch implements AutoCloseable {
       Reading now = read();
       long leftNanos = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - startNanos);
       boolean inTime = await(now.buffer.news(), leftNanos);
-      ChangeBuffer.Taken taken = now.buffer.take();
+      PendingChanges.Taken taken = now.buffer.take();
       position = taken.position();
       if (taken.loss() != null || taken.ended()) {
         stop();
@@ -107,7 +107,7 @@ public final class ShardedWatch implements AutoCloseable {
   private Reading read() {
     Reading now = reading;
     if (now == null) {
-      ChangeBuffer buffer = new ChangeBuffer(position, System::nanoTime);
+      PendingChanges buffer = new PendingChanges(position, System::nanoTime);
       now = new Reading(cluster.watches.watch(keys, Optional.of(position), buffer), buffer);
       reading = now;
       now.watch.start();

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Holds what a {@link KeyWatch} delivers until {@link ShardedWatch#next} takes it. Thread-safe. */
-final class ChangeBuffer implements KeyWatch.Listener {
+final class PendingChanges implements KeyWatch.Listener {
   /** A watch that nobody asks for this long stops reading, so it need not be closed. */
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -36,7 +36,7 @@ final class ChangeBuffer implements KeyWatch.Listener {
   private @Nullable CompletableFuture<Void> awaited;
   private long takenNanos;
 
-  ChangeBuffer(WatchPosition from, LongSupplier nanoTime) {
+  PendingChanges(WatchPosition from, LongSupplier nanoTime) {
     this.position = from;
     this.nanoTime = nanoTime;
     this.takenNanos = nanoTime.getAsLong();
