@@ -187,3 +187,29 @@ tests:
               description: >-
                 100MiB are free on the disk of n4. The groups it leads refuse writes; reads work.
               runbook_url: docs/runbook.md#flotilladiskfull
+
+  - name: a history that nobody compacts
+    interval: 1m
+    input_series:
+      - series: flotilla_mvcc_revision{job="flotilla-node", instance="n1:8081", node="n1", group="etcd"}
+        values: 3000000+0x90
+      - series: flotilla_mvcc_compacted_revision{job="flotilla-node", instance="n1:8081", node="n1", group="etcd"}
+        values: 0+0x90
+      - series: flotilla_mvcc_revision{job="flotilla-node", instance="n1:8081", node="n1", group="jobs"}
+        values: 3000000+0x90
+      - series: flotilla_mvcc_compacted_revision{job="flotilla-node", instance="n1:8081", node="n1", group="jobs"}
+        values: 2900000+0x90
+    alert_rule_test:
+      - eval_time: 59m
+        alertname: FlotillaHistoryLong
+      - eval_time: 62m
+        alertname: FlotillaHistoryLong
+        exp_alerts:
+          - exp_labels:
+              group: etcd
+              severity: warning
+            exp_annotations:
+              summary: The history of etcd is long.
+              description: >-
+                etcd keeps 3M revisions. Its history grows until it is compacted.
+              runbook_url: docs/runbook.md#flotillahistorylong

@@ -174,6 +174,18 @@ groups:
             reads work.
           runbook_url: docs/runbook.md#flotilladiskfull
 
+      # Kubernetes compacts every five minutes, and stays far below this.
+      - alert: FlotillaHistoryLong
+        expr: max by (group) (flotilla_mvcc_revision - flotilla_mvcc_compacted_revision) > 2000000
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The history of {{ $labels.group }} is long.
+          description: >-
+            {{ $labels.group }} keeps {{ $value | humanize }} revisions. Its history grows until it is compacted.
+          runbook_url: docs/runbook.md#flotillahistorylong
+
   - name: flotilla-traffic
     rules:
       # 5m equals the window, so one short outage does not fire. A failover causes no failures, because requests wait for

@@ -70,6 +70,13 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     add(() -> delete(staging));
   }
 
+  /** The log begins after {@code index}: no peer and no restart can continue from older snapshots. */
+  public void compacted(int group, long index) {
+    if (exchange.store(group).hasUnusedBefore(index)) {
+      add(() -> prune(group, () -> exchange.store(group).pruneAllBefore(index)));
+    }
+  }
+
   /** The state machine has installed the snapshot at {@code index}: older ones can be deleted. */
   public void installed(int group, long index) {
     add(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));

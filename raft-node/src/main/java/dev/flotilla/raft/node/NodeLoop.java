@@ -40,6 +40,11 @@ public final class NodeLoop {
   private static final int MAX_SYNCS_PER_PASS = 4;
 
   private static final long WAL_LIMIT_EVERY_NANOS = 1_000_000_000L;
+
+  /** A node is quiet if it has written less than a segment / QUIET_DIVISOR in this time. */
+  private static final long QUIET_NANOS = 30_000_000_000L;
+
+  private static final int QUIET_DIVISOR = 16;
   private static final long SEAL_AFTER_NANOS = 20_000_000L;
 
   /** Exit code after a storage failure. */
@@ -63,6 +68,9 @@ public final class NodeLoop {
   private final List<Replica> gathering = new ArrayList<>();
   private @Nullable ShutdownDrain drain;
   private long walLimitNanos;
+private long quietCheckNanos;
+private long writtenAtQuietCheck;
+private boolean quiet;
 
   /** When to seal the log, unless it is written to before. */
   private long sealNanos;
@@ -87,6 +95,7 @@ public final class NodeLoop {
     this.report = new StatusReport(context, wal, incarnation);
     this.fatal = fatal;
     this.walLimitNanos = context.nowNanos;
+    quietCheckNanos = walLimitNanos + QUIET_NANOS;
     this.sealNanos = context.nowNanos;
     this.keepAliveNanos = context.nowNanos;
   }
@@ -342,16 +351,27 @@ public final class NodeLoop {
     }
     walLimitNanos = context.nowNanos + WAL_LIMIT_EVERY_NANOS;
     context.metrics.walWrittenBytes.set(wal.writtenBytes());
-    if (wal.sizeBytes() <= context.options.limits().maxWalBytes()) {
-      return;
+    if (context.nowNanos - quietCheckNanos >= 0) {
+      quietCheckNanos = context.nowNanos + QUIET_NANOS;
+      quiet = wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
+      writtenAtQuietCheck = wal.writtenBytes();
+      if (quiet) {
+        replicas.values().forEach(Replica::compactPastSnapshot);
+      }
     }
+    quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
+    // Without writes no group reaches its own limits, so a quiet node would keep its files for good.
+    long limit = context.options.limits().maxWalBytes();
+    if (wal.sizeBytes() <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) { return; }
     Optional<Integer> holder = wal.groupHoldingOldestSegment();
     if (holder.isPresent() && replicas.containsKey(holder.get())) {
       replica(holder.get()).compactNow();
     }
   }
 
-  private void status(LoopEvent.StatusRequested requested) {
+  private long segmentBytes() { return context.options.wal().segmentBytes(); }
+
+private void status(LoopEvent.StatusRequested requested) {
     NodeStatus.Builder status =
         report.of(requested.groups() == null ? replicas.values() : hosted(requested.groups()));
     if (requested.stateHash()) {

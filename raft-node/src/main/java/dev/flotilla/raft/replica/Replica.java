@@ -375,7 +375,7 @@ public final class Replica implements Effects {
           snapshots.needed(needed.peer(), term, stored.base().index());
       case Effect.InstallSnapshot install -> install(install.base());
       case Effect.Compacted compacted -> {
-        stored.compactTo(compacted.base());
+        stored.compactTo(compacted.base()); context.snapshots.compacted(group, compacted.base().index());
         metrics.compactions.incrementAndGet();
       }
       case Effect.RoleChanged changed -> roleChanged(changed);
@@ -511,6 +511,13 @@ public final class Replica implements Effects {
   public void compactNow() {
     if (failure == null && compaction.mayFlush(context.nowNanos)) {
       startCompaction(true);
+    }
+  }
+
+  /** Compacts the log if that makes a stored snapshot obsolete: it may hold long-deleted data. */
+  public void compactPastSnapshot() {
+    if (context.snapshots.exchange().store(group).hasUnusedBefore(applyQueue.applied().index())) {
+      compactNow();
     }
   }
 

@@ -292,6 +292,16 @@ public final class SnapshotStore {
     retireUnheld(1, index);
   }
 
+  /** The same for the newest too. */
+  public void pruneAllBefore(long index) throws IOException {
+    retireUnheld(0, index);
+  }
+
+  /** Whether there is a snapshot before {@code index}, and none is being sent or installed. */
+  public synchronized boolean hasUnusedBefore(long index) {
+    return holds.isEmpty() && !snapshots.isEmpty() && snapshots.getFirst().base().index() < index;
+  }
+
   private void retireUnheld(int keep, long beforeIndex) throws IOException {
     List<StoredSnapshot> obsolete;
     synchronized (this) {

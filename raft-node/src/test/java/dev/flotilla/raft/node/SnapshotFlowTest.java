@@ -146,4 +146,48 @@ final class SnapshotFlowTest {
       assertThat(cluster.status(1).getWalBytes()).isLessThan(300 << 10);
     }
   }
+
+  @Test
+  void aNodeThatHasBecomeQuietGivesBackItsLog() throws IOException {
+    RuntimeCluster cluster = new RuntimeCluster(1, 1, 2);
+    cluster.limits = new NodeOptions.Limits(1 << 20, 1_000, 8 << 20, 16 << 10, 64 << 10, 10_000, 0, 64 << 20, 2_000, 0);
+    try (cluster) {
+      cluster.startAll();
+      cluster.awaitLeader(1);
+      cluster.awaitLeader(2);
+      NodeRuntime node = cluster.nodes.get(1).assembly();
+      cluster.awaitReply(cluster.client.command(node::submit, 2, "set quiet 1"));
+      for (int i = 0; i < 300; i++) {
+        cluster.awaitReply(cluster.client.command(node::submit, 1, "set k " + "x".repeat(1_000)));
+      }
+      long full = cluster.status(1).getWalBytes();
+
+      cluster.run(100_000);
+
+      assertThat(cluster.status(1).getWalBytes()).isLessThan(full / 4);
+    }
+  }
+
+  @Test
+  void aSnapshotThatHasServedIsDeleted() throws IOException {
+    try (RuntimeCluster cluster = withAFollowerFarBehind(3)) {
+      cluster.start(3);
+      cluster.awaitEqualStates(GROUP);
+      List<String> retired = new ArrayList<>();
+      cluster.nodes.get(3).disk.setFaults((_, path) -> {
+        if (path.contains("deleted-")) {
+          retired.add(path);
+        }
+      });
+      cluster.write("set later 1");
+
+      cluster.run(100_000);
+
+      assertThat(retired).isNotEmpty();
+      cluster.kill(3);
+      cluster.start(3);
+      cluster.awaitEqualStates(GROUP);
+      assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isZero();
+    }
+  }
 }

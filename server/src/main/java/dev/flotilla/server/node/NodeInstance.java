@@ -96,7 +96,7 @@ public final class NodeInstance {
       Optional<ClusterState> stored = LayoutFile.read(self.directory());
       stored.ifPresent(state -> requireNotRemoved(state, self, folder));
       layout = cleanup.add(new LayoutFollower(config, self.name(), disk, stored));
-      StateMachines stateMachines = new StateMachines(self.id(), shared, disk);
+      StateMachines stateMachines = new StateMachines(self.id(), config.tuning(), shared, disk);
       HostedGroups groups = new HostedGroups(config, self, folder.incarnation(), stateMachines);
       List<ReplicaSpec> replicas = groups.atStart(layout);
       NodeEnvironment env =

@@ -1,5 +1,7 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.kv.state.EngineStateMachine;
+import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.net.Network;
 import dev.flotilla.raft.GroupMetrics;
@@ -116,7 +118,12 @@ record NodeMeters(
     page.timer(
         "raft_snapshot_install", "One snapshot installed into the state machine.", of.install);
     page.timer("raft_state_flush", "One flush of the state machine before a compaction.", of.flush);
-    if (machines.current(id) instanceof MvccStateMachine mvcc) {
+    if (machines.current(id) instanceof EngineStateMachine<?> machine) {
+ KvEngine.Usage usage = machine.engineUsage();
+ page.gauge("state_disk_bytes", "Size of the files with the group's keys and history.", usage.diskBytes());
+ page.counter("state_read_steps", "Records and deletion markers that reads of the state have passed.", usage.readSteps());
+ }
+ if (machines.current(id) instanceof MvccStateMachine mvcc) {
       page.gauge(
           "mvcc_revision",
           "The newest revision of a group of the kind mvcc.",

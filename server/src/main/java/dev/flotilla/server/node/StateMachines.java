@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.server.config.Tuning;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
@@ -29,13 +30,14 @@ final class StateMachines {
           Settings.newBuilder().setKeepRevisions(10_000).setMaxOperations(10_000).build());
 
   private final int node;
+private final MvccSettings namespaces;
   private final NodeResources shared;
   private final NioDisk disk;
 
   /** The current state machine of each group. Opening one again replaces it. */
   private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
 
-  StateMachines(int node, NodeResources shared, NioDisk disk) {
+  StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk) { this.namespaces = MvccSettings.of(Settings.newBuilder().setKeepRevisions(tuning.limits().historyRevisions()).build());
     this.node = node;
     this.shared = shared;
     this.disk = disk;
@@ -58,7 +60,7 @@ final class StateMachines {
             case MVCC ->
                 new MvccStateMachine(
                     engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
-                    group.isMeta() ? META : MvccSettings.DEFAULT);
+                    group.isMeta() ? META : namespaces);
           };
       open.put(group.id(), machine);
       return machine;
