@@ -196,6 +196,6 @@ final class SparseRanges {
   }
 
   private static long sizeOf(byte[] key) {
-    return ENTRY_BYTES + key.length;
+    return (long) ENTRY_BYTES + key.length;
   }
 }

@@ -31,7 +31,7 @@ public final class WriteBackEngine implements KvEngine {
   private static final int TREE_ENTRY_BYTES = 100;
 
   /** Deletes of this many bytes go to the engine at once: an idle group would keep them forever. */
-  private static final int FREED_BYTES_PER_WRITE = 4 << 20;
+  private static final int FREED_BYTES_PER_WRITE = 1 << 20;
 
   private final KvEngine engine;
   private final Executor executor;

@@ -70,7 +70,9 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     add(() -> delete(staging));
   }
 
-  /** The log begins after {@code index}: no peer and no restart can continue from older snapshots. */
+  /**
+   * The log begins after {@code index}: no peer and no restart can continue from older snapshots.
+   */
   public void compacted(int group, long index) {
     if (exchange.store(group).hasUnusedBefore(index)) {
       add(() -> prune(group, () -> exchange.store(group).pruneAllBefore(index)));

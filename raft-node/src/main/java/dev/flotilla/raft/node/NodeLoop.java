@@ -68,9 +68,9 @@ public final class NodeLoop {
   private final List<Replica> gathering = new ArrayList<>();
   private @Nullable ShutdownDrain drain;
   private long walLimitNanos;
-private long quietCheckNanos;
-private long writtenAtQuietCheck;
-private boolean quiet;
+  private long quietCheckNanos;
+  private long writtenAtQuietCheck;
+  private boolean quiet;
 
   /** When to seal the log, unless it is written to before. */
   private long sealNanos;
@@ -360,18 +360,23 @@ private boolean quiet;
       }
     }
     quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
-    // Without writes no group reaches its own limits, so a quiet node would keep its files for good.
+    // Without writes no group reaches its own limits, so a quiet node would keep its files for
+    // good.
     long limit = context.options.limits().maxWalBytes();
-    if (wal.sizeBytes() <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) { return; }
+    if (wal.sizeBytes() <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {
+      return;
+    }
     Optional<Integer> holder = wal.groupHoldingOldestSegment();
     if (holder.isPresent() && replicas.containsKey(holder.get())) {
       replica(holder.get()).compactNow();
     }
   }
 
-  private long segmentBytes() { return context.options.wal().segmentBytes(); }
+  private long segmentBytes() {
+    return context.options.wal().segmentBytes();
+  }
 
-private void status(LoopEvent.StatusRequested requested) {
+  private void status(LoopEvent.StatusRequested requested) {
     NodeStatus.Builder status =
         report.of(requested.groups() == null ? replicas.values() : hosted(requested.groups()));
     if (requested.stateHash()) {

@@ -375,7 +375,8 @@ public final class Replica implements Effects {
           snapshots.needed(needed.peer(), term, stored.base().index());
       case Effect.InstallSnapshot install -> install(install.base());
       case Effect.Compacted compacted -> {
-        stored.compactTo(compacted.base()); context.snapshots.compacted(group, compacted.base().index());
+        stored.compactTo(compacted.base());
+        context.snapshots.compacted(group, compacted.base().index());
         metrics.compactions.incrementAndGet();
       }
       case Effect.RoleChanged changed -> roleChanged(changed);

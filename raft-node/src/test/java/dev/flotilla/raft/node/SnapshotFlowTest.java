@@ -1,5 +1,6 @@
 package dev.flotilla.raft.node;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -150,7 +151,9 @@ final class SnapshotFlowTest {
   @Test
   void aNodeThatHasBecomeQuietGivesBackItsLog() throws IOException {
     RuntimeCluster cluster = new RuntimeCluster(1, 1, 2);
-    cluster.limits = new NodeOptions.Limits(1 << 20, 1_000, 8 << 20, 16 << 10, 64 << 10, 10_000, 0, 64 << 20, 2_000, 0);
+    cluster.limits =
+        new NodeOptions.Limits(
+            1 << 20, 1_000, 8 << 20, 16 << 10, 64 << 10, 10_000, 0, 64 << 20, 2_000, 0);
     try (cluster) {
       cluster.startAll();
       cluster.awaitLeader(1);
@@ -162,26 +165,31 @@ final class SnapshotFlowTest {
       }
       long full = cluster.status(1).getWalBytes();
 
-      cluster.run(100_000);
+      cluster.run(62_000);
 
       assertThat(cluster.status(1).getWalBytes()).isLessThan(full / 4);
     }
   }
 
   @Test
+  @Tag("slow")
   void aSnapshotThatHasServedIsDeleted() throws IOException {
     try (RuntimeCluster cluster = withAFollowerFarBehind(3)) {
       cluster.start(3);
       cluster.awaitEqualStates(GROUP);
       List<String> retired = new ArrayList<>();
-      cluster.nodes.get(3).disk.setFaults((_, path) -> {
-        if (path.contains("deleted-")) {
-          retired.add(path);
-        }
-      });
+      cluster
+          .nodes
+          .get(3)
+          .disk
+          .setFaults((_, path) -> {
+            if (path.contains("deleted-")) {
+              retired.add(path);
+            }
+          });
       cluster.write("set later 1");
 
-      cluster.run(100_000);
+      cluster.run(62_000);
 
       assertThat(retired).isNotEmpty();
       cluster.kill(3);

@@ -63,7 +63,7 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
       @Setting(value = "256MiB", min = "1MiB", max = "1024GiB") long walBytes,
       @Setting(value = "64MiB", min = "0", max = "1024GiB") long diskReserveBytes,
       @Setting(value = "64MiB", min = "0", max = "1024GiB") long snapshotBytesPerSecond,
-@Setting(value = "0", min = "0", max = "2147483647") int historyRevisions,
+      @Setting(min = "1", max = "2147483647") @Nullable Integer historyRevisions,
       @Setting(min = "1MiB", max = "4GiB") @Nullable Long peerBytes) {
 
     public Limits {

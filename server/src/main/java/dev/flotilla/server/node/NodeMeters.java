@@ -119,11 +119,17 @@ record NodeMeters(
         "raft_snapshot_install", "One snapshot installed into the state machine.", of.install);
     page.timer("raft_state_flush", "One flush of the state machine before a compaction.", of.flush);
     if (machines.current(id) instanceof EngineStateMachine<?> machine) {
- KvEngine.Usage usage = machine.engineUsage();
- page.gauge("state_disk_bytes", "Size of the files with the group's keys and history.", usage.diskBytes());
- page.counter("state_read_steps", "Records and deletion markers that reads of the state have passed.", usage.readSteps());
- }
- if (machines.current(id) instanceof MvccStateMachine mvcc) {
+      KvEngine.Usage usage = machine.engineUsage();
+      page.gauge(
+          "state_disk_bytes",
+          "Size of the files with the group's keys and history.",
+          usage.diskBytes());
+      page.counter(
+          "state_read_steps",
+          "Records and deletion markers that reads of the state have passed.",
+          usage.readSteps());
+    }
+    if (machines.current(id) instanceof MvccStateMachine mvcc) {
       page.gauge(
           "mvcc_revision",
           "The newest revision of a group of the kind mvcc.",

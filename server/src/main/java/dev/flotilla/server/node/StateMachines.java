@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import java.util.Objects;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.kv.KvOptions;
@@ -30,14 +31,19 @@ final class StateMachines {
           Settings.newBuilder().setKeepRevisions(10_000).setMaxOperations(10_000).build());
 
   private final int node;
-private final MvccSettings namespaces;
+  private final MvccSettings namespaces;
   private final NodeResources shared;
   private final NioDisk disk;
 
   /** The current state machine of each group. Opening one again replaces it. */
   private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
 
-  StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk) { this.namespaces = MvccSettings.of(Settings.newBuilder().setKeepRevisions(tuning.limits().historyRevisions()).build());
+  StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk) {
+    this.namespaces =
+        MvccSettings.of(
+            Settings.newBuilder()
+                .setKeepRevisions(Objects.requireNonNullElse(tuning.limits().historyRevisions(), 0))
+                .build());
     this.node = node;
     this.shared = shared;
     this.disk = disk;
