@@ -5,7 +5,7 @@ import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.simulation.control.ControlPlane;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.workload.Workload;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that the cluster has converged after all faults ended. */
-record ConvergenceCheck(World world, Workload workload, @Nullable ControlPlane control) {
+record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedControlPlane control) {
   /** What keeps the cluster from having converged; empty once it has. */
   List<String> missing() {
     List<String> missing = new ArrayList<>();

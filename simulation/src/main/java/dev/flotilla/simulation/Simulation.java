@@ -3,7 +3,7 @@ package dev.flotilla.simulation;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
 import dev.flotilla.simulation.check.MetaChecker;
-import dev.flotilla.simulation.control.ControlPlane;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.faults.ControlFaults;
 import dev.flotilla.simulation.faults.Nemesis;
 import dev.flotilla.simulation.workload.ElasticWorkload;
@@ -55,7 +55,7 @@ public final class Simulation {
   private final ConvergenceCheck convergence;
   private final Workload workload;
   private final Nemesis nemesis;
-  private final @Nullable ControlPlane control;
+  private final @Nullable SimulatedControlPlane control;
 
   private Simulation(Scenario scenario) {
     this.scenario = scenario;
@@ -75,7 +75,7 @@ public final class Simulation {
         };
     ControlFaults controlFaults = null;
     if (workload instanceof ElasticWorkload elastic) {
-      this.control = new ControlPlane(world, meta, machines.kvSettings().toProto());
+      this.control = new SimulatedControlPlane(world, meta, machines.kvSettings().toProto());
       controlFaults = new ControlFaults(world, control, elastic::saturate);
     } else {
       this.control = null;

@@ -95,6 +95,11 @@ public final class MetaChecker implements CommandChecker {
     Move committed = null;
     BitSet moving = new BitSet();
     for (Move move : after.moves().values()) {
+      require(
+          !move.getProblem().contains("keeps the moved slots"),
+          "frozen slots do not change",
+          move.getProblem(),
+          after);
       marks.hitIf(move.getProblem().contains("clocks"), Mark.MOVE_WAITED_FOR_CLOCKS);
       marks.hitIf(move.getProblem().contains("faster than"), Mark.BUSY_MOVE_GIVEN_UP);
       if (move.getPhase() == MovePhase.MOVE_PHASE_WAITING) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNodeControl implements NodeAgent.Node {
   private static final long REGISTER_AGAIN_NANOS = 200_000_000L;
 
-  private final ControlPlane plane;
+  private final SimulatedControlPlane plane;
   private final World world;
   private final Host host;
   private final NodeRuntime runtime;
@@ -47,7 +47,7 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   /**
    * @param saved the last layout that the node's previous process knew
    */
-  SimulatedNodeControl(ControlPlane plane, World world, Host host, Layout saved) {
+  SimulatedNodeControl(SimulatedControlPlane plane, World world, Host host, Layout saved) {
     this.plane = plane;
     this.world = world;
     this.host = host;
@@ -102,7 +102,9 @@ final class SimulatedNodeControl implements NodeAgent.Node {
 
   private void register() {
     NodeSpec self =
-        ControlPlane.node(host.id()).toBuilder().setIncarnation(runtime.incarnation()).build();
+        SimulatedControlPlane.node(host.id()).toBuilder()
+            .setIncarnation(runtime.incarnation())
+            .build();
     var _ =
         new ClusterOperations(
                 store, new SimulatedNodeCalls(world, process), host.clock()::wallMillis)

@@ -34,6 +34,9 @@ public final class StepInterceptor {
   private static final long MAX_DELAY_NANOS = 600_000_000L;
   private static final long MAX_REPLAY_NANOS = 3_000_000_000L;
 
+  /** Copies of a replayed step, so that it meets its group in several later phases. */
+  private static final int REPLAYS = 3;
+
   /** The ways in which a step is disturbed. */
   private enum Trouble {
     REQUEST_LOST,
@@ -145,16 +148,22 @@ public final class StepInterceptor {
                   fire(step, true, move);
                   return answer;
                 });
-    // A move has many pages, and would never reach its other steps if they were hit as often.
-    int odds = step == Step.EXPORT || step == Step.IMPORT ? 1_000 : 100;
-    return random.nextInt(odds) < troublePercent ? disturb(process, watched) : watched.get();
+    if (random.nextInt(100) >= troublePercent) {
+      return watched.get();
+    }
+    // A move has many pages, and would never reach its other steps if they failed as often.
+    boolean spared = (step == Step.EXPORT || step == Step.IMPORT) && random.nextInt(10) > 0;
+    return disturb(
+        spared ? Trouble.REPLAYED : Trouble.values()[random.nextInt(Trouble.values().length)],
+        process,
+        watched);
   }
 
   private <T> CompletableFuture<T> disturb(
-      RouterProcess process, Supplier<CompletableFuture<T>> call) {
+      Trouble trouble, RouterProcess process, Supplier<CompletableFuture<T>> call) {
     CompletableFuture<Boolean> later = new CompletableFuture<>();
     process.after(random.nextLong(MAX_DELAY_NANOS), () -> later.complete(true));
-    return switch (Trouble.values()[random.nextInt(Trouble.values().length)]) {
+    return switch (trouble) {
       case REQUEST_LOST -> later.thenCompose(_ -> lost());
       case ANSWER_LOST -> call.get().thenCompose(_ -> later).thenCompose(_ -> lost());
       case REQUEST_LATE -> later.thenCompose(_ -> call.get());
@@ -176,14 +185,16 @@ public final class StepInterceptor {
   }
 
   private void replay(RouterProcess process, Supplier<? extends CompletableFuture<?>> call) {
-    process.after(
-        random.nextLong(MAX_REPLAY_NANOS),
-        () -> {
-          if (!healed) {
-            world.marks().hit(Mark.STEP_REPLAYED);
-            var _ = call.get();
-          }
-        });
+    for (int i = 0; i < REPLAYS; i++) {
+      process.after(
+          random.nextLong(MAX_REPLAY_NANOS),
+          () -> {
+            if (!healed) {
+              world.marks().hit(Mark.STEP_REPLAYED);
+              var _ = call.get();
+            }
+          });
+    }
   }
 
   private void fire(Step step, boolean answered, Move move) {

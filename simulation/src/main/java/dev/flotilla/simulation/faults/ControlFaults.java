@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.faults;
 
 import dev.flotilla.proto.control.v1.Move;
-import dev.flotilla.simulation.control.ControlPlane;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.Operator;
 import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.control.StepInterceptor;
@@ -22,13 +22,13 @@ public final class ControlFaults {
   }
 
   private final World world;
-  private final ControlPlane plane;
+  private final SimulatedControlPlane plane;
   private final Saturation saturation;
 
   /** Ends the skews that last. */
   private final List<Runnable> skews = new ArrayList<>();
 
-  public ControlFaults(World world, ControlPlane plane, Saturation saturation) {
+  public ControlFaults(World world, SimulatedControlPlane plane, Saturation saturation) {
     this.world = world;
     this.plane = plane;
     this.saturation = saturation;

@@ -27,8 +27,8 @@ import java.util.stream.IntStream;
  */
 public final class ElasticWorkload extends Workload {
 
-  private static final int SATURATING_WRITERS = 4;
-  private static final int MAX_SATURATING_WRITES = 400;
+  private static final int SATURATING_WRITERS = 12;
+  private static final int MAX_SATURATING_WRITES = 900;
 
   private final MetaChecker meta;
   private final KvWorkload kv;
@@ -104,11 +104,16 @@ public final class ElasticWorkload extends Workload {
     }
     byte[] key = Operations.bytes("hot" + tag + saturatingWrites % 16);
     RouterProcess process = world.balancers().getLast().process();
+    // Some of the keys expire while the slot is copied or frozen.
+    int ttlMillis = saturatingWrites % 3 == 1 ? 0 : 1 + saturatingWrites % 100;
+    KvRequest write =
+        saturatingWrites % 3 == 0
+            ? new KvRequest.Delete(key, Precondition.NONE)
+            : new KvRequest.Put(key, new byte[100], Precondition.NONE, ttlMillis);
     var _ =
         process
             .router()
-            .execute(
-                new KvRequest.Put(key, new byte[100], Precondition.NONE, 0), CallOptions.DEFAULT)
+            .execute(write, CallOptions.DEFAULT)
             .thenAccept(answer -> {
               world
                   .marks()

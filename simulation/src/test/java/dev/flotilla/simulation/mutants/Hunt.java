@@ -109,9 +109,9 @@ final class Hunt {
     return Math.min(mutant.seeds(), Integer.parseInt(knownSeeds.getProperty(mutant.name(), "1")));
   }
 
-  /** Compiles the mutant; fails loudly when the code it breaks is no longer there. */
-  void compile(Mutant mutant) throws IOException {
-    compiler.compile(mutant);
+  /** Fails when the code that the mutant breaks is no longer there. */
+  void patch(Mutant mutant) throws IOException {
+    compiler.patch(mutant);
   }
 
   /**

@@ -73,7 +73,12 @@ final class MoveMutants {
                 "MoveExecutor",
                 "if (id <= outgoing.id()) { return outgoing.is(",
                 "if (id == outgoing.id()) { return outgoing.is(")
-            .edit("MoveExecutor", "if (id > incoming.id()) {", "if (id != incoming.id()) {"));
+            .edit("MoveExecutor", "if (id > incoming.id()) {", "if (id != incoming.id()) {")
+            .edit(
+                "MoveExecutor",
+                "if (id <= outgoing.id()) { return past();",
+                "if (id == outgoing.id()) { return past();")
+            .edit("MoveExecutor", "if (id <= incoming.id()) {", "if (id == incoming.id()) {"));
   }
 
   private static List<Mutant> ofClients() {

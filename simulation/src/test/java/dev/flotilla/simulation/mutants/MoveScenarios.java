@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.mutants;
 
+import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
 import dev.flotilla.simulation.control.Step;
@@ -10,31 +12,39 @@ import dev.flotilla.simulation.faults.StepTarget.Side;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.SplittableRandom;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Short runs in which a group is added and removed again, under a few chosen faults. */
 final class MoveScenarios {
-  private static final int CHAOS_MILLIS = 5_000;
+  private static final int CHAOS_MILLIS = 6_000;
   private static final int ADD_MILLIS = 1_500;
 
   /** Slow enough for clients to write while a page is on its way. */
   private static final LinkConditions LINKS =
       new LinkConditions(500_000, 3_000_000, 0, 0, 0, 0, 0, true);
 
+  /** A node that comes back gets no snapshot, and applies a whole move in one batch. */
+  private static final NodeOptions.Limits LONG_LOGS =
+      new NodeOptions.Limits(
+          1 << 20, 256, 8 << 20, 4 << 10, 4 << 20, 10_000, 1 << 20, 8 << 20, 2_000, 0);
+
   private MoveScenarios() {}
 
   static Scenario thereAndBack(long seed) {
-    SplittableRandom random = new SplittableRandom(seed);
+
     return scenario(
         seed,
         40,
         List.of(
-            new Fault(Kind.CLOCK_SKEW, 500, CHAOS_MILLIS, 0, 1 + random.nextInt(2), 150),
+            new Fault(Kind.CLOCK_SKEW, 500, CHAOS_MILLIS, 0, 1, 120),
             new Fault(Kind.SATURATED_SLOT, ADD_MILLIS, 1_000, 0, 0, 0),
-            new Fault(Kind.KILL, ADD_MILLIS + 500, 1_500, 1 + random.nextInt(3), 0, 0)));
+            new Fault(Kind.KILL, ADD_MILLIS + 200, 1_800, 3, 0, 0)));
   }
 
   static Scenario lateSteps(long seed) {
@@ -42,8 +52,8 @@ final class MoveScenarios {
         seed,
         20,
         List.of(
-            new Fault(Kind.STEP_TROUBLE, ADD_MILLIS, CHAOS_MILLIS, 0, 0, 50),
-            atStep(Kind.ISOLATE_AT_STEP, 1_500, new StepTarget(Step.SEAL, false, Side.META))));
+            new Fault(Kind.STEP_TROUBLE, ADD_MILLIS + 1_000, CHAOS_MILLIS, 0, 0, 30),
+            atStep(Kind.ISOLATE_AT_STEP, 700, new StepTarget(Step.DECIDE, false, Side.META))));
   }
 
   static Scenario lostAnswers(long seed) {
@@ -59,9 +69,22 @@ final class MoveScenarios {
   private static Scenario scenario(long seed, int expiringPercent, List<Fault> chosen) {
     List<Fault> faults = new ArrayList<>(chosen);
     faults.add(new Fault(Kind.ADD_GROUP, ADD_MILLIS, 0, 0, 0, 0));
-    faults.add(new Fault(Kind.REMOVE_GROUP, 3_500, 0, 0, 0, 0));
+    faults.add(new Fault(Kind.REMOVE_GROUP, 4_000, 0, 0, 0, 0));
     WorkloadPlan workload = new WorkloadPlan(8, 400, 16, 15, 20, 10, 30, 0, expiringPercent, 8);
-    ClusterPlan cluster = Scenarios.draw(seed, Scenarios.Profile.ELASTIC).cluster();
+    ClusterPlan drawn = Scenarios.draw(seed, Scenarios.Profile.ELASTIC).cluster();
+    // The new group goes to the empty nodes, so its time does not follow that of the first group.
+    TreeMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
+    List.of(1, Topology.META).forEach(group -> groups.put(group, new TreeSet<>(List.of(1, 2, 3))));
+    ClusterPlan cluster =
+        new ClusterPlan(
+            new Topology(5, groups, 2),
+            RaftOptions.DEFAULT,
+            drawn.wal(),
+            LONG_LOGS,
+            drawn.snapshots(),
+            0,
+            drawn.maxWakeDelayNanos(),
+            drawn.restartMillis());
     return new Scenario(seed, Scenario.Store.BOTH, cluster, LINKS, workload, faults, CHAOS_MILLIS);
   }
 }

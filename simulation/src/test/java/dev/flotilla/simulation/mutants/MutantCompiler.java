@@ -40,8 +40,8 @@ final class MutantCompiler {
     this.classPath = classPath;
   }
 
-  /** The mutant's classes, by name. */
-  Map<String, byte[]> compile(Mutant mutant) throws IOException {
+  /** The mutant's sources, by the names of their types. */
+  Map<String, String> patch(Mutant mutant) throws IOException {
     Map<String, String> sources = new LinkedHashMap<>();
     for (Mutant.Edit edit : mutant.edits()) {
       String source = sources.get(edit.type());
@@ -50,6 +50,12 @@ final class MutantCompiler {
       }
       sources.put(edit.type(), patched(mutant, edit, source));
     }
+    return sources;
+  }
+
+  /** The mutant's classes, by name. */
+  Map<String, byte[]> compile(Mutant mutant) throws IOException {
+    Map<String, String> sources = patch(mutant);
     List<JavaFileObject> units = new ArrayList<>();
     for (Map.Entry<String, String> source : sources.entrySet()) {
       units.add(new Source(fileOf(source.getKey()), source.getValue()));

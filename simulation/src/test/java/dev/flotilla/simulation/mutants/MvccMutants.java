@@ -46,8 +46,8 @@ final class MvccMutants {
         of("compaction-removes-readable-history", "the compaction revision itself is removed")
             .edit(
                 "Compaction",
-                "MvccKeys.revision(key) < state.compactRevision()",
-                "MvccKeys.revision(key) <= state.compactRevision()"),
+                "MvccKeys.event(state.compactRevision(), 0),",
+                "MvccKeys.event(state.compactRevision() + 1, 0),"),
         of("compacted-history-read-until-removed", "a compacted revision is readable for a while")
             .edit(
                 "RangeReader",
@@ -71,10 +71,8 @@ final class MvccMutants {
         of("renewal-forgotten", "a lease ends although it was renewed")
             .edit(
                 "LeaseTable",
-                "new Lease(lease.ttlSeconds(), state.clockMillis(), lease.indexedAtMillis(),"
-                    + " false);",
-                "new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), lease.indexedAtMillis(),"
-                    + " false);"),
+                "lease.ttlSeconds(), state.clockMillis(), lease.indexedAtMillis(),",
+                "lease.ttlSeconds(), lease.renewedAtMillis(), lease.indexedAtMillis(),"),
         of("lease-ends-without-a-leader", "time without a leader counts against a lease")
             .edit(
                 "LeaseTable",

@@ -24,8 +24,8 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "SessionTable",
-                "before.fingerprint() == command.fingerprint() ?",
-                "before.fingerprint() == command.fingerprint() || seq > 0 ?"),
+                "before.matches(command.fingerprint()) ?",
+                "before.matches(command.fingerprint()) || seq > 0 ?"),
         Mutant.of(
                 "answer-of-another-number",
                 "H57",
@@ -111,10 +111,7 @@ final class StateMachineMutants {
                 "design 6",
                 "a command is carried out for a slot the group does not own")
             .in(Focus.RINGS)
-            .edit(
-                "CommandExecutor",
-                "if (!table.owns(slot)) {",
-                "if (!table.owns(slot) && table.epoch() < 0) {")
-            .edit("QueryExecutor", "if (!state.slotTable().owns(slot)) {", "if (slot < 0) {"));
+            .edit("CommandExecutor", "if (!state.serves(slot)) {", "if (slot < 0) {")
+            .edit("QueryExecutor", "if (!state.serves(slot)) {", "if (slot < 0) {"));
   }
 }

@@ -34,7 +34,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /** Runs the control plane in every node process, and tells when it has nothing left to do. */
-public final class ControlPlane {
+public final class SimulatedControlPlane {
   private final World world;
   private final MetaChecker meta;
   private final Genesis genesis;
@@ -43,7 +43,7 @@ public final class ControlPlane {
   private final Operator operator;
   private final Map<Integer, SimulatedNodeControl> nodes = new TreeMap<>();
 
-  public ControlPlane(World world, MetaChecker meta, Settings settings) {
+  public SimulatedControlPlane(World world, MetaChecker meta, Settings settings) {
     this.world = world;
     this.meta = meta;
     Topology topology = world.topology();
