@@ -1,12 +1,13 @@
 package dev.flotilla.tls;
 
 import dev.flotilla.text.TextEncoding;
-import java.io.InputStream;
+import dev.flotilla.text.TextFile;
 import io.grpc.util.CertificateUtils;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -51,11 +52,16 @@ public final class Pem {
     }
   }
 
+  /** Whether a file could not be read for lack of permission, so that a new one would not help. */
+  public static boolean isDenied(IOException failure) {
+    return failure.getCause() instanceof AccessDeniedException;
+  }
+
   private static ByteArrayInputStream read(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       return new ByteArrayInputStream(TextEncoding.toUtf8(in).readAllBytes());
-    } catch (NoSuchFileException e) {
-      throw new IOException(file + ": there is no such file", e);
+    } catch (IOException e) {
+      throw new IOException(file + ": " + TextFile.why(e), e);
     }
   }
 }

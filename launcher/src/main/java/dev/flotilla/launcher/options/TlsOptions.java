@@ -1,9 +1,10 @@
 package dev.flotilla.launcher.options;
 
-import dev.flotilla.tls.Pem;
 import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
+import dev.flotilla.tls.Pem;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -103,7 +104,9 @@ public final class TlsOptions {
     } catch (IOException e) {
       throw CommandFailure.failed(
           "There is no usable certificate: " + e.getMessage() + ".",
-          "Make one with: flotilla cert create");
+          Pem.isDenied(e)
+              ? ProcessCredentials.deniedAdvice()
+              : "Make one with: flotilla cert create");
     }
   }
 

@@ -6,22 +6,15 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.client.NotAppliedException;
-import dev.flotilla.client.FlotillaClientBuilder;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaClientBuilder;
+import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.launcher.ExitCode;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Readiness;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.ClusterYaml;
-import dev.flotilla.server.config.HostPort;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
 import dev.flotilla.launcher.data.HttpApi;
-import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
@@ -29,12 +22,20 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.ReplyBatch;
+import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
@@ -90,12 +91,14 @@ class SecureClusterTest {
       Map.of(
           PeerGrpc.getMessagesMethod(), Set.of(Role.NODE),
           PeerGrpc.getBulkMethod(), Set.of(Role.NODE),
+          ControlGrpc.getExchangeMethod(), Set.of(Role.NODE),
           ClientGrpc.getExchangeMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT),
           ClientGrpc.getLayoutMethod(),
-              Set.of(Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR),
-          AdminGrpc.getStatusMethod(), Set.of(Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR),
+              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR),
+          AdminGrpc.getStatusMethod(),
+              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR),
           AdminGrpc.getTransferLeadershipMethod(), Set.of(Role.BALANCER, Role.ADMIN),
-          AdminGrpc.getChangeMembersMethod(), Set.of(Role.BALANCER, Role.ADMIN),
+          AdminGrpc.getChangeMembersMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN),
           AdminGrpc.getRaiseFormatMethod(), Set.of(Role.BALANCER, Role.ADMIN),
           AdminGrpc.getBootstrapMethod(), Set.of(Role.BALANCER, Role.ADMIN));
 

@@ -4,12 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.flotilla.testing.FreePorts;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
 import dev.flotilla.launcher.data.HttpApi;
-import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AddMember;
@@ -28,11 +23,17 @@ import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Heartbeat;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.raft.v1.RaftMessage;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
@@ -176,7 +177,7 @@ class UnknownPeerTest {
             .setClusterId(config.clusterId())
             .setNode(UNKNOWN_NODE)
             .setIncarnation(7)
-            .setProtocolVersion(2)
+            .setProtocolVersion(Levels.NEWEST)
             .setToNode(to)
             .build();
     messages.onNext(MessageBatch.newBuilder().setHello(hello).build());

@@ -3,6 +3,7 @@ package dev.flotilla.server.config;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.tls.Credentials;
+import dev.flotilla.tls.Pem;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +40,18 @@ public final class ProcessCredentials {
       throw new ServerException(
           Reason.CONFIGURATION,
           "The certificate of " + name + " cannot be used: " + e.getMessage() + ".",
-          "Make it with flotilla cert create " + name + ", where ca.key is, and copy it here.",
+          Pem.isDenied(e)
+              ? deniedAdvice()
+              : "Make it with flotilla cert create "
+                  + name
+                  + ", where ca.key is, and copy it here.",
           e);
     }
+  }
+
+  /** What to do about a certificate or key that exists but may not be read. */
+  public static String deniedAdvice() {
+    return "Keep the file, and let the user %s read it and its folder."
+        .formatted(System.getProperty("user.name"));
   }
 }
