@@ -34,12 +34,7 @@ final class EarlierProgramsIT {
     String[] up = {
       "up", "--groups", "2", "--nodes", "3", "--base-port", "" + base, "--data-dir", data.toString()
     };
-    try (Processes processes = new Processes(temp)) {
-      processes.start("up", Release.THIS.command(up));
-      processes.await("up", "Ready in");
-      processes.stop("up");
-    }
-    assertThat(Files.readString(temp.resolve("up.out"))).doesNotContain("warning");
+    startAndStop(up);
     assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 3 ");
 
     var before = RecordedData.checksums(data);
@@ -50,6 +45,16 @@ final class EarlierProgramsIT {
       assertThat(node.output()).contains("keep this folder");
       assertThat(RecordedData.checksums(data)).isEqualTo(before);
     }
+    startAndStop(up);
+  }
+
+  private void startAndStop(String[] up) throws Exception {
+    try (NamedProcesses processes = new NamedProcesses(temp)) {
+      processes.start("up", Release.THIS.command(up));
+      processes.await("up", "Ready in");
+      processes.stop("up");
+    }
+    assertThat(Files.readString(temp.resolve("up.out"))).doesNotContain("warning");
   }
 
   /** An operator's own file, which every release can read. */

@@ -24,13 +24,13 @@ final class RollingUpgradeIT {
 
   @TempDir Path temp;
   private final int base = FreePorts.base();
-  private Processes processes;
+  private NamedProcesses processes;
   private String file;
   private int questions;
 
   @BeforeEach
   void writeFile() throws IOException {
-    processes = new Processes(temp);
+    processes = new NamedProcesses(temp);
     file = temp.resolve("cluster.yaml").toString();
     // Small limits, so that nodes of one release install snapshots of the other.
     Files.writeString(
@@ -84,14 +84,14 @@ final class RollingUpgradeIT {
     assertLoadGoesOn();
 
     assertThat(processes.ask("old", "stop")).isEqualTo("ok");
-    String counted = run(0, "scan", "old", "--values");
+    String counted = run(0, "scan", "old", "--values", "-o", "json");
     run(0, "groups", "add", "g2", "--force");
     for (String call : List.of("open-watch", "get", "list", "watch")) {
       assertThat(processes.ask("old", call)).as(call).contains("Exception", "jar");
     }
     assertThat(processes.ask("new", "progress")).isEqualTo("ok");
     assertThat(processes.ask("new", "stop")).isEqualTo("ok");
-    assertThat(run(0, "scan", "old", "--values")).isEqualTo(counted).hasLineCount(40);
+    assertThat(run(0, "scan", "old", "--values", "-o", "json")).isEqualTo(counted).hasLineCount(40);
     run(0, "verify", "--timeout", "2m");
 
     processes.stop("n1");
@@ -102,13 +102,13 @@ final class RollingUpgradeIT {
 
   private void finalizeUpgrade() throws Exception {
     Awaitility.await("the old balancer is noticed")
-        .atMost(Processes.PATIENCE)
+        .atMost(NamedProcesses.PATIENCE)
         .until(() -> report().path("obstacles").toString().contains("balancer"));
     assertThat(run(1, "upgrade", "finalize")).contains("balancer", "--force");
     processes.stop("balancer");
     processes.start("balancer", Release.THIS.command("balancer", "-c", file));
     Awaitility.await("only the new balancer is there")
-        .atMost(Processes.PATIENCE)
+        .atMost(NamedProcesses.PATIENCE)
         .until(
             this::report,
             found -> found.path("obstacles").isEmpty() && found.path("balancers").size() == 1);
@@ -147,7 +147,7 @@ final class RollingUpgradeIT {
     processes.await(node, "serves");
     // As an operator would, before the next node stops.
     Awaitility.await(node + " has caught up")
-        .atMost(Processes.PATIENCE)
+        .atMost(NamedProcesses.PATIENCE)
         .until(
             () -> Json.MAPPER.readTree(attempt("status", "-o", "json").out()),
             RollingUpgradeIT::isWhole);

@@ -52,7 +52,14 @@ final class StoredDataTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(strings = {"format-1-stopped", "format-2-killed", "format-2-stopped"})
+  @ValueSource(
+      strings = {
+        "format-1-stopped",
+        "format-2-killed",
+        "format-2-stopped",
+        "format-3-killed",
+        "format-3-stopped"
+      })
   void opensWhole(String name) throws Exception {
     DataDirectory directory = new DataDirectory(RecordedData.unpack(name, temp));
     ClusterConfig config =
@@ -80,6 +87,10 @@ final class StoredDataTest {
           .atMost(PATIENCE)
           .untilAsserted(() -> assertThat(run("health", "-c", balancer)).contains("meta", "etcd"));
       assertThat(run("members", "g1", "-c", data)).contains("n1", "n2", "n4").doesNotContain("n3");
+      if (name.startsWith("format-1")) {
+        // The file names n3, which has left g1 and may be gone for good.
+        assertThat(run("members", "meta", "-c", data)).contains("n4").doesNotContain("n3");
+      }
       run("groups", "add", "g3", "-c", data);
       assertSameKeys(keys, values);
       assertThat(

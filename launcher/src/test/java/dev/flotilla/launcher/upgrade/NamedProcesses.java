@@ -12,13 +12,13 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 
 /** The processes of a test, by name. Each one's output is a file. Closing kills them. */
-final class Processes implements AutoCloseable {
+final class NamedProcesses implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final Path folder;
   private final Map<String, Process> running = new HashMap<>();
 
-  Processes(Path folder) {
+  NamedProcesses(Path folder) {
     this.folder = folder;
   }
 
