@@ -106,7 +106,7 @@ final class Attempt {
       return completedFuture(false);
     }
     boolean committed = decided.getPhase() == MovePhase.MOVE_PHASE_COMMITTED;
-    return new Completion(context, decided)
+    return new DecidedMove(context, decided)
         .run(() -> {
           activated = committed;
           served.complete(null);

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * Carries out a decision. There is no way back, so every step is repeated until it succeeds or
  * another driver has ended the move.
  */
-final class Completion {
-  private static final Logger LOG = LoggerFactory.getLogger(Completion.class);
+final class DecidedMove {
+  private static final Logger LOG = LoggerFactory.getLogger(DecidedMove.class);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** A step that fails for this long is recorded as the move's problem, at most once as long. */
@@ -44,7 +44,7 @@ final class Completion {
   private String reported = "";
   private CompletableFuture<?> reporting = completedFuture(true);
 
-  Completion(MoveContext context, Move decided) {
+  DecidedMove(MoveContext context, Move decided) {
     this.context = context;
     this.steps = context.steps();
     this.move = decided;
