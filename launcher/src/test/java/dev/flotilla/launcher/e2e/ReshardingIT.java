@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
+import dev.flotilla.server.json.Json;
+import dev.flotilla.launcher.faults.PlainHttp;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -84,13 +86,9 @@ class ReshardingIT {
             "--nodes",
             "4");
     client = SuiteSecurity.client(cluster.file().nodes().getFirst().grpc()).connect();
-    balancer = http(cluster.balancer());
+    balancer = new HttpApi(URI.create("http://" + cluster.balancer()), Duration.ofSeconds(30));
     api = new TopologyApi(balancer);
     stored = new StoredKeys(client, KEYS);
-  }
-
-  private static HttpApi http(String address) {
-    return new HttpApi(URI.create("http://" + address), Duration.ofSeconds(30));
   }
 
   @AfterAll
@@ -330,13 +328,18 @@ class ReshardingIT {
     cluster.awaitCaughtUp();
   }
 
-  private static JsonNode chaos(String node, String what) {
+  private static JsonNode chaos(String node, String what) throws IOException {
     ProcessFile.NodeEntry entry =
         cluster.file().nodes().stream()
             .filter(it -> it.name().equals(node))
             .findFirst()
             .orElseThrow();
-    return http(entry.http()).post("/chaos/" + what, Map.of()).orFail("").document();
+    try (PlainHttp http = new PlainHttp(entry.http())) {
+      Map<String, String> json = Map.of("Content-Type", "application/json");
+      PlainHttp.Answer answer = http.send("POST", "/chaos/" + what, json, new byte[0], 30_000);
+      assertThat(answer.status()).as(answer.body()).isEqualTo(200);
+      return Json.MAPPER.readTree(answer.body());
+    }
   }
 
   private static long[] sums() {
