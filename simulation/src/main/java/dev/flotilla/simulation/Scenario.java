@@ -35,15 +35,15 @@ public record Scenario(
     faults = List.copyOf(faults);
   }
 
-  public Scenario withFaults(List<Fault> others) {
+  Scenario withFaults(List<Fault> others) {
     return new Scenario(seed, store, cluster, links, workload, others, chaosMillis);
   }
 
-  public Scenario withWorkload(WorkloadPlan other) {
+  Scenario withWorkload(WorkloadPlan other) {
     return new Scenario(seed, store, cluster, links, other, faults, chaosMillis);
   }
 
-  public Scenario withLinks(LinkConditions other) {
+  Scenario withLinks(LinkConditions other) {
     return new Scenario(seed, store, cluster, other, workload, faults, chaosMillis);
   }
 }

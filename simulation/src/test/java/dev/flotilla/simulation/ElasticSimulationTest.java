@@ -11,6 +11,7 @@ import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.faults.StepTarget;
 import dev.flotilla.simulation.faults.StepTarget.Side;
 import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Marks;
@@ -35,6 +36,9 @@ class ElasticSimulationTest {
 
   private static final int CHANGE_MILLIS = 1_500;
 
+  /** Long enough for three faults in a row, each with an election. */
+  private static final int CHAOS_MILLIS = 12_000;
+
   @BeforeAll
   static void silenceTheNodes() {
     ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
@@ -46,7 +50,12 @@ class ElasticSimulationTest {
     assertThat(marks.count(Mark.MOVE_COMMITTED)).isPositive();
     if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
       assertThat(marks.hits().keySet())
-          .containsAll(Stream.of(Mark.values()).filter(Mark::isOfControlPlane).toList());
+          .containsAll(
+              Stream.of(Mark.values())
+                  .filter(Mark::isOfControlPlane)
+                  .filter(
+                      mark -> mark != Mark.POWER_LOST_IN_TRIM) // rare, so it has a test of its own
+                  .toList());
     }
   }
 
@@ -98,10 +107,10 @@ class ElasticSimulationTest {
     faults.add(new Fault(Kind.ADD_GROUP, CHANGE_MILLIS, 0, 0, 0, 0));
     faults.add(new Fault(Kind.WEIGH_GROUP, 4_000, 0, 0, 0, 2));
     if (step == Step.ABORT) {
-      StepTarget frozen = new StepTarget(Step.FREEZE, true, Side.TARGET);
+      StepTarget copying = new StepTarget(Step.IMPORT, true, Side.SOURCE);
       faults.addAll(
           Collections.nCopies(
-              3, new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 400, 0, 0, frozen.amount())));
+              3, new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 100, 0, 0, copying.amount())));
     }
     for (Side side : Side.values()) {
       int turn = step.ordinal() + side.ordinal();
@@ -119,16 +128,36 @@ class ElasticSimulationTest {
             Mark.MOVE_COMMITTED);
   }
 
+  @Tag("slow")
+  @Test
+  void slotsMoveBackAfterTheirSourceLostPowerInTrim() {
+    int inTrim = new StepTarget(Step.TRIM, true, Side.SOURCE).amount();
+
+    RunResult result =
+        run(
+            1,
+            new Fault(Kind.ADD_GROUP, CHANGE_MILLIS, 0, 0, 0, 0),
+            new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 200, 0, 0, inTrim),
+            new Fault(Kind.REMOVE_GROUP, 5_500, 0, 0, 0, 0));
+
+    assertThat(result.marks().hits()).containsKeys(Mark.POWER_LOST_IN_TRIM, Mark.SLOT_MOVED_BACK);
+  }
+
   /** Runs a seed's cluster on a good network, with these faults only. */
   private static RunResult run(long seed, Fault... faults) {
-    Scenario scenario =
-        Scenarios.draw(seed, Profile.ELASTIC)
-            .withLinks(LinkConditions.CALM)
-            .withFaults(List.of(faults));
+    ClusterPlan cluster = Scenarios.draw(seed, Profile.ELASTIC).cluster();
     // A client that numbers its own commands reuses a number now and then, and is refused.
+    WorkloadPlan workload = new WorkloadPlan(3, 150, 20, 50, 40, 20, 0, 0, 20, 8);
     RunResult result =
         Simulation.run(
-            scenario.withWorkload(new WorkloadPlan(3, 400, 20, 50, 40, 20, 0, 0, 20, 8)));
+            new Scenario(
+                seed,
+                Scenario.Store.BOTH,
+                cluster,
+                LinkConditions.CALM,
+                workload,
+                List.of(faults),
+                CHAOS_MILLIS));
     assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.ELASTIC)).isTrue();
     return result;
   }

@@ -101,7 +101,7 @@ public final class MetaChecker implements CommandChecker {
           move.getProblem(),
           after);
       marks.hitIf(move.getProblem().contains("clocks"), Mark.MOVE_WAITED_FOR_CLOCKS);
-      marks.hitIf(move.getProblem().contains("faster than"), Mark.BUSY_MOVE_GIVEN_UP);
+
       if (move.getPhase() == MovePhase.MOVE_PHASE_WAITING) {
         continue;
       }

@@ -59,6 +59,7 @@ final class DeterminismTest {
   static {
     OUTSIDE.put("dev/flotilla/raft/RaftNode", "gives the passes of a node threads");
     OUTSIDE.put("dev/flotilla/raft/RaftNodeBuilder", "opens a real disk and a real network");
+    OUTSIDE.put("dev/flotilla/raft/assembly/NodeAssembly", "opens a real disk and a real network");
     OUTSIDE.put("dev/flotilla/raft/node/AgentRunner", "is a thread");
     OUTSIDE.put("dev/flotilla/raft/env/NioDisk", "is the real disk");
     OUTSIDE.put("dev/flotilla/raft/env/NioDiskFile", "is the real disk");
