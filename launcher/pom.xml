@@ -192,5 +192,35 @@
         </plugins>
       </build>
     </profile>
+
+    <!-- With -Pfull: one process test again, with certificates and tokens. It uses the Java client, HTTP and etcd's API. -->
+    <profile>
+      <id>secure</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>secure</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <test>EtcdFailoverIT</test>
+                  <reportNameSuffix>secure</reportNameSuffix>
+                  <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary-secure.xml</summaryFile>
+                  <systemPropertyVariables>
+                    <flotilla.secure>true</flotilla.secure>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

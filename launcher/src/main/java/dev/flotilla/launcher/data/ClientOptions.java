@@ -98,7 +98,11 @@ public final class ClientOptions {
     return tls.grpcContext(balancer().certificates());
   }
 
-  void warnOfUnusedToken(Terminal terminal) {
+  @Nullable String token() {
+    return token.token();
+  }
+
+  private void warnOfUnusedToken(Terminal terminal) {
     if (token.token() != null) {
       terminal.problem("warning: this command does not use your token");
     }

@@ -142,7 +142,7 @@ final class FileImport {
       return;
     }
     byte[] key = exported.key();
-    long size = key.length + exported.value().length;
+    long size = (long) key.length + exported.value().length;
     if (batch.size() == MAX_KEYS
         || bytes + size > MAX_BYTES
         || keys.contains(ByteBuffer.wrap(key))) {

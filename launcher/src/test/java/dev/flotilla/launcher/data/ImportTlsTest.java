@@ -1,5 +1,9 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.proto.mvcc.v1.ResponseHeader;
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
+import dev.flotilla.proto.etcd.v3.RaiseRevisionResponse;
+import dev.flotilla.proto.etcd.v3.MigrationGrpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -39,8 +43,11 @@ class ImportTlsTest {
 
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
-      KeyValue key = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-      reply.onNext(RangeResponse.newBuilder().addKvs(key).build());
+      KeyValue key =
+          KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("a")).setModRevision(1).build();
+      ResponseHeader.Builder header =
+          ResponseHeader.newBuilder().setClusterId(hashCode()).setRevision(1);
+      reply.onNext(RangeResponse.newBuilder().setHeader(header).addKvs(key).build());
       reply.onCompleted();
     }
 
@@ -48,6 +55,14 @@ class ImportTlsTest {
     public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
       writes.incrementAndGet();
       reply.onNext(TxnResponse.newBuilder().setSucceeded(true).build());
+      reply.onCompleted();
+    }
+  }
+
+  private static final class Raising extends MigrationGrpc.MigrationImplBase {
+    @Override
+    public void raiseRevision(RaiseRevision request, StreamObserver<RaiseRevisionResponse> reply) {
+      reply.onNext(RaiseRevisionResponse.getDefaultInstance());
       reply.onCompleted();
     }
   }
@@ -62,7 +77,13 @@ class ImportTlsTest {
     int port = config.balancer().etcd().listen().port();
     OneKeyStore store = new OneKeyStore();
     try (Credentials own = ProcessCredentials.load(config, ProcessCredentials.BALANCER)) {
-      Server target = server(port).sslContext(own.forServer()).addService(store).build().start();
+      Server target =
+          server(port)
+              .sslContext(own.forServer())
+              .addService(store)
+              .addService(new Raising())
+              .build()
+              .start();
       Server source = server(0).addService(new OneKeyStore()).build().start();
       try {
         String from = "--etcd=http://127.0.0.1:" + source.getPort();

@@ -17,16 +17,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Applications that write and count while leaders are killed see no error, and each of their
- * requests takes effect once. Runs on request: {@code -Dflotilla.evidence.kills=20}.
+ * requests takes effect once. The build kills once; {@code -Dflotilla.evidence.kills=20} more
+ * often.
  */
-@EnabledIfSystemProperty(named = "flotilla.evidence.kills", matches = "[0-9]+")
 class ClientFailoverIT {
-  private static final int KILLS = Integer.getInteger("flotilla.evidence.kills", 20);
+  private static final int KILLS = Integer.getInteger("flotilla.evidence.kills", 1);
+  private static final int GROUPS = Math.min(3, KILLS);
   private static final int THREADS = 6;
 
   /** Above any election's, on a machine that is busy with other tests. */
@@ -40,7 +40,8 @@ class ClientFailoverIT {
 
   @Test
   void noCallFailsAndNoneTakesEffectTwice(TestReporter figures) throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory.resolve("data"), "--processes");
+    try (TestCluster cluster =
+            TestCluster.start(directory.resolve("data"), "--processes", "--groups", "" + GROUPS);
         FlotillaClient client =
             SuiteSecurity.client(SuiteSecurity.url(cluster.balancer()))
                 .timeout(TIMEOUT)
@@ -77,7 +78,7 @@ class ClientFailoverIT {
 
   private static void killLeaders(TestCluster cluster) throws IOException {
     for (int kill = 0; kill < KILLS; kill++) {
-      String leader = cluster.awaitLeaderOf("g" + (kill % 3 + 1));
+      String leader = cluster.awaitLeaderOf("g" + (kill % GROUPS + 1));
       cluster.kill(leader);
       cluster.startNode(leader);
       cluster.awaitCaughtUp();

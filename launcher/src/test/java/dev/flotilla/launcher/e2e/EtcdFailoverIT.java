@@ -25,10 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Elections and watches while the leader of their group is killed again and again, and once the
  * balancer too. Each kill hits the leader of the ordered keyspace and of the sharded keys at once.
  *
- * <p>Runs on request: {@code -Dflotilla.etcd.kills=60} kills that often, 5 s apart if a node is
- * back that soon.
+ * <p>The build kills twice. {@code -Dflotilla.etcd.kills=60} kills that often, 5 s apart if a node
+ * is back that soon.
  */
-@EnabledIfSystemProperty(named = "flotilla.etcd.kills", matches = "[1-9][0-9]*")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class EtcdFailoverIT {
   private static final int KILLS = Integer.getInteger("flotilla.etcd.kills", 2);
@@ -75,6 +74,7 @@ class EtcdFailoverIT {
 
   /** Without the load of watchers a node is back in time for the next kill. */
   @Test
+  @EnabledIfSystemProperty(named = "flotilla.etcd.kills", matches = "[1-9][0-9]*")
   void thereIsOneLeaderThroughAKillEveryFiveSeconds(TestReporter figures) throws Exception {
     try (TestCluster cluster =
             TestCluster.start(temp.resolve("data"), "--processes", "--groups", "1");

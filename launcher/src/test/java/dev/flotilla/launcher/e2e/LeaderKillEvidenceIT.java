@@ -14,30 +14,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How long a group is without a leader when its leader is killed. A measurement, run on demand:
+ * How long a group is without a leader when its leader is killed. The build kills once. To measure:
  *
  * <pre>
  * mvn -Pfull -pl launcher -am verify -Dit.test=LeaderKillEvidenceIT -Dfailsafe.failIfNoSpecifiedTests=false
  *   -Dsurefire.failIfNoSpecifiedTests=false -Dtest=none -Dflotilla.evidence.kills=20</pre>
  */
-@EnabledIfSystemProperty(named = "flotilla.evidence.kills", matches = "\\d+")
 class LeaderKillEvidenceIT {
+  private static final int KILLS = Integer.getInteger("flotilla.evidence.kills", 1);
+  private static final int GROUPS = Math.min(3, KILLS);
+
   @TempDir private Path directory;
 
   @Test
   void theTimeFromALeadersDeathToTheNextSuccess(TestReporter figures) throws IOException {
-    int kills = Integer.getInteger("flotilla.evidence.kills");
     List<Long> recoveriesMillis = new ArrayList<>();
-    try (TestCluster cluster = TestCluster.start(directory.resolve("data"), "--processes")) {
+    try (TestCluster cluster =
+        TestCluster.start(directory.resolve("data"), "--processes", "--groups", "" + GROUPS)) {
       Ledger ledger = new Ledger(cluster.balancer());
       try (ledger) {
         ledger.start(2, "ledger-");
-        for (int kill = 0; kill < kills; kill++) {
-          String group = "g" + (kill % 3 + 1);
+        for (int kill = 0; kill < KILLS; kill++) {
+          String group = "g" + (kill % GROUPS + 1);
           String leader = cluster.awaitLeaderOf(group);
           recoveriesMillis.add(recovery(cluster, group, leader).toMillis());
           figures.publishEntry(
@@ -58,13 +59,13 @@ class LeaderKillEvidenceIT {
           String.format(
               Locale.ROOT,
               "%d kills of leaders: median %d ms, worst %d ms; %d acknowledged writes, none lost; %d without an answer",
-              kills,
-              recoveriesMillis.get(kills / 2),
+              KILLS,
+              recoveriesMillis.get(KILLS / 2),
               recoveriesMillis.getLast(),
               ledger.ackedCount(),
               ledger.openCount()));
     }
-    assertThat(recoveriesMillis).hasSize(kills);
+    assertThat(recoveriesMillis).hasSize(KILLS);
   }
 
   /** Kills the leader while a client writes to its group; until a success in a higher term. */

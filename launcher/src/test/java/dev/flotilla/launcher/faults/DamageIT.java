@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.faults;
 
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -14,7 +15,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
@@ -24,10 +24,10 @@ import org.junit.jupiter.api.condition.OS;
  * read through it: a state hash is kept up to date with each command, so equal hashes alone would
  * not tell of a table that nobody has read.
  *
- * <p>Runs on request: {@code -Dflotilla.faults=all}.
+ * <p>The build damages two kinds of file, and {@code -Dflotilla.faults=all} every kind.
  */
 @EnabledOnOs(OS.LINUX)
-@EnabledIfSystemProperty(named = "flotilla.faults", matches = "all|long")
+@DisabledIfSystemProperty(named = "flotilla.faults", matches = "off")
 class DamageIT {
   private static final int STORAGE_EXIT = 70;
   private static final int SNAPSHOT_WORTH = 3;
@@ -87,7 +87,8 @@ class DamageIT {
 
   @TestFactory
   Stream<DynamicTest> aBitFlippedInAnyFileIsRepairedOrRefusedAndNothingIsLost() {
-    return Arrays.stream(Damage.values())
+    boolean all = System.getProperty("flotilla.faults", "").matches("all|long");
+    return (all ? Arrays.stream(Damage.values()) : Stream.of(Damage.SNAPSHOT, Damage.ENGINE))
         .map(damage -> DynamicTest.dynamicTest(damage.text(), () -> flip(damage)));
   }
 

@@ -14,19 +14,18 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Keys end on time while their group fails in every way that stops its clock: no leader, no
  * process, no room on the disk.
  *
- * <p>Runs on request: {@code -Dflotilla.expiry.seconds=120} takes 1,000 keys of up to so many
- * seconds.
+ * <p>The build uses 200 keys and two faults. {@code -Dflotilla.expiry.seconds=120} takes 1,000 keys
+ * of up to so many seconds.
  */
-@EnabledIfSystemProperty(named = "flotilla.expiry.seconds", matches = "[0-9]+")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class ExpiryIT {
-  private static final int SECONDS = Integer.getInteger("flotilla.expiry.seconds", 120);
+  private static final int SECONDS = Integer.getInteger("flotilla.expiry.seconds", 12);
+  private static final boolean IS_SHORT = System.getProperty("flotilla.expiry.seconds") == null;
 
   /** "On time" in docs/guarantees.md: the clocks' difference, 0 here, and a round trip. */
   private static final Duration ROUND_TRIP = Duration.ofMillis(100);
@@ -38,6 +37,9 @@ final class ExpiryIT {
     List<FaultCase> faults = new ArrayList<>();
     faults.add(new ProcessFaults.Pause());
     faults.add(new ProcessFaults.KillAll());
+    if (IS_SHORT) {
+      return faults;
+    }
     faults.add(ProcessFaults.killLeader());
     FaultCase full = new DiskFaults.DiskFull();
     if (full.needs().stream().allMatch(need -> need.missing(cluster).isEmpty())) {
@@ -55,9 +57,9 @@ final class ExpiryIT {
       List<FaultCase> faults = faults(cluster);
       faults.forEach(fault -> fault.prepare(cluster));
       CompletableFuture<List<End>> ends =
-          keys.begin(1_000, Duration.ofSeconds(5), Duration.ofSeconds(SECONDS));
+          keys.begin(IS_SHORT ? 200 : 1_000, Duration.ofSeconds(5), Duration.ofSeconds(SECONDS));
       for (FaultCase fault : faults) {
-        inject(cluster, fault, Duration.ofSeconds(10));
+        inject(cluster, fault, Duration.ofSeconds(IS_SHORT ? 3 : 10));
       }
       check(figures, ends.get());
       for (FaultCase fault : faults) {

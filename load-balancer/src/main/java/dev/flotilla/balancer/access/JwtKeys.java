@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.access;
 
+import dev.flotilla.text.TextFile;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.CompletableFuture;
@@ -109,6 +111,9 @@ public final class JwtKeys implements AutoCloseable {
 
   private JWKSet read() throws IOException {
     try {
+      if ("file".equals(source.getScheme())) {
+        return JWKSet.parse(TextFile.read(Path.of(source))).toPublicJWKSet();
+      }
       return JWKSet.load(source.toURL(), TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_BYTES)
           .toPublicJWKSet();
     } catch (IOException | ParseException | RuntimeException e) {

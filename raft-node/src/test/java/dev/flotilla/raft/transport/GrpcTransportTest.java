@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import java.util.TreeMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -121,8 +122,10 @@ final class GrpcTransportTest extends TransportContract {
     // The server's sockets are cut under the streams; the transport object itself is never closed.
     endServer(2);
     await("node 1 is told", () -> !receiver(1).isConnectedTo(2));
-    await("node 3 is told", () -> !receiver(3).isConnectedTo(2) || receiver(3).isConnectedTo(2));
+    // Node 2 dialled node 3, so those streams do not pass its server.
+    assertThat(receiver(3).isConnectedTo(2)).isTrue();
     created.get(2).close();
+    await("node 3 is told", () -> !receiver(3).isConnectedTo(2));
     start(2);
     long back = System.nanoTime();
     await("node 1 is back", () -> receiver(1).isConnectedTo(2) && receiver(2).isConnectedTo(1));
@@ -322,14 +325,23 @@ final class GrpcTransportTest extends TransportContract {
   }
 
   @Test
-  void aSnapshotInFlightDoesNotHoldUpAHeartbeat() {
+  void aSnapshotInFlightDoesNotHoldUpAHeartbeat() throws Exception {
     // H26: another connection, so what waits on one stream is not in front of the other.
-    for (int i = 0; i < 8; i++) {
-      transport(1).sendBulk(2, chunk(1, 2, 512 << 10));
-    }
-    transport(1).send(2, batch(heartbeat(1, 2, 1)));
+    stop(1);
+    try (StallingProxy proxy = new StallingProxy(ports.get(2), 100_000)) {
+      GrpcTransport sender = create(1, 101, "c1", network);
+      RecordingReceiver events = new RecordingReceiver();
+      sender.start(events);
+      sender.connect(new TreeMap<>(Map.of(2, "127.0.0.1:" + proxy.port())));
+      await("node 1 is connected", () -> events.isConnectedTo(2));
+      await("a chunk is accepted", () -> sender.sendBulk(2, chunk(1, 2, 512 << 10)));
+      await("the chunk is stuck", proxy::hasStalled);
 
-    awaitMessages(2, 1, 1);
+      sender.send(2, batch(heartbeat(1, 2, 1)));
+
+      awaitMessages(2, 1, 1);
+      assertThat(receiver(2).bulkFrom(1)).isEmpty();
+    }
   }
 
   private static RaftMessage.Builder append(int bytes) {

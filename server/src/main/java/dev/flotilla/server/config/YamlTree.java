@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.regex.Matcher;
 import java.util.Locale;
@@ -68,11 +69,28 @@ final class YamlTree {
   private ObjectNode parse(String text) {
     try {
       return parseYaml(text);
-    } catch (ConfigException e) {
-      if (!text.contains("\t") || e.getCause() == null) {
+    } catch (ConfigException first) {
+      try {
+        return parseYaml(withoutTabs(text));
+      } catch (ConfigException e) {
+        refuseLookAlikes(text, e);
         throw e;
       }
-      return parseYaml(withoutTabs(text));
+    }
+  }
+
+  /** Names two mistakes that are hard to see, and that the parser reports as something else. */
+  private void refuseLookAlikes(String text, ConfigException cause) {
+    List<String> lines = text.lines().toList();
+    for (int i = 0; i < lines.size(); i++) {
+      String line = lines.get(i).strip();
+      if (line.startsWith("//") || line.startsWith("/*")) {
+        throw new ConfigException(name + ":" + (i + 1), "a comment must begin with #", cause);
+      }
+      if (line.contains("\u00a0") && !line.startsWith("#")) {
+        throw new ConfigException(
+            name + ":" + (i + 1), "the line has a no-break space; use a plain one", cause);
+      }
     }
   }
 

@@ -66,4 +66,12 @@ class SavedFilesTest {
     assertThatThrownBy(() -> read(YAML.replace("  ", "\t"), UTF_8))
         .hasMessageContainingAll("flotilla.yaml:3", "indented with a tab");
   }
+
+  @Test
+  void mistakesThatAreHardToSeeAreNamed() {
+    assertThatThrownBy(() -> read("// saved\n" + JSON, UTF_8))
+        .hasMessageContainingAll("flotilla.yaml:1", "must begin with #");
+    assertThatThrownBy(() -> read(YAML.replace(": saved", ":\u00a0saved"), UTF_8))
+        .hasMessageContainingAll("flotilla.yaml:1", "no-break space");
+  }
 }

@@ -152,20 +152,30 @@ class LineProtocolTest {
     say(leaderPort, "SET small v\n");
     List<Socket> unfinished = new ArrayList<>();
     try {
-      for (int i = 0; i < HttpPort.MAX_LARGE; i++) {
-        unfinished.add(new Socket("127.0.0.1", leaderPort));
-        unfinished
-            .getLast()
-            .getOutputStream()
-            .write("x".repeat(100_000).getBytes(StandardCharsets.UTF_8));
-      }
-      assertThat(say(leaderPort, "GET large\n")).contains("OVERLOADED", "not_applied");
+      // The node reads these sockets when it gets to them, and refuses one that comes beside the
+      // GET. So more are opened until they have all the room.
+      await()
+          .atMost(60, TimeUnit.SECONDS)
+          .pollInSameThread()
+          .untilAsserted(() -> {
+            for (int i = 0; i < HttpPort.MAX_LARGE; i++) {
+              unfinished.add(new Socket("127.0.0.1", leaderPort));
+              unfinished
+                  .getLast()
+                  .getOutputStream()
+                  .write("x".repeat(100_000).getBytes(StandardCharsets.UTF_8));
+            }
+            assertThat(say(leaderPort, "GET large\n")).contains("OVERLOADED", "not_applied");
+          });
       assertThat(say(leaderPort, "GET small\n")).isEqualTo("{\"value\":\"v\"}\n");
     } finally {
       for (Socket each : unfinished) {
         each.close();
       }
     }
+    await()
+        .atMost(60, TimeUnit.SECONDS)
+        .until(() -> say(leaderPort, "GET large\n").contains("vvv"));
   }
 
   @Test

@@ -1,0 +1,35 @@
+package dev.flotilla.launcher.migration;
+
+import dev.flotilla.text.TextFile;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Path;
+import java.security.PrivateKey;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
+
+/** Reads a private key, also in the forms that kubeadm and cfssl write for etcd: PKCS #1, SEC 1. */
+final class ClientKey {
+  private ClientKey() {}
+
+  static PrivateKey read(Path file) throws IOException {
+    JcaPEMKeyConverter converter =
+        new JcaPEMKeyConverter().setAlgorithmMapping(X9ObjectIdentifiers.id_ecPublicKey, "EC");
+    try (PEMParser pem = new PEMParser(new StringReader(TextFile.read(file)))) {
+      for (Object block = pem.readObject(); block != null; block = pem.readObject()) {
+        if (block instanceof PEMKeyPair pair) {
+          return converter.getPrivateKey(pair.getPrivateKeyInfo());
+        }
+        if (block instanceof PrivateKeyInfo key) {
+          return converter.getPrivateKey(key);
+        }
+      }
+    } catch (IOException e) {
+      throw new IOException(file + ": " + TextFile.why(e), e);
+    }
+    throw new IOException(file + ": expected a key in PEM without a password");
+  }
+}

@@ -1,0 +1,179 @@
+package dev.flotilla.launcher.migration;
+
+import dev.flotilla.proto.etcd.v3.AuthGrpc;
+import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
+import dev.flotilla.proto.etcd.v3.KVGrpc;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.netty.handler.ssl.SslContext;
+import java.net.URI;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to a store with etcd's API. It logs in, and once the store has answered, it repeats
+ * calls while the store restarts or has no leader. So all calls must be safe to repeat.
+ */
+final class EtcdEndpoint implements AutoCloseable {
+  static final int DEFAULT_PORT = 2_379;
+
+  /** Above etcd's largest value, and small enough for the heap of a command. */
+  private static final int MAX_MESSAGE_BYTES = 16 << 20;
+
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  private static final ClientInterceptor DEADLINE =
+      new ClientInterceptor() {
+        @Override
+        public <Q, A> ClientCall<Q, A> interceptCall(
+            MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+          return next.newCall(method, options.withDeadlineAfter(CALL_TIMEOUT));
+        }
+      };
+
+  interface Call<T> {
+    T on(Channel channel) throws StatusException;
+  }
+
+  private final URI url;
+  private final ManagedChannel channel;
+  private final Consumer<String> notes;
+  private @Nullable AuthenticateRequest password;
+  private @Nullable String token;
+  private boolean hasAnswered;
+
+  /**
+   * @param tls for an https URL; null = the system's authorities are trusted
+   */
+  EtcdEndpoint(URI url, @Nullable SslContext tls, Consumer<String> notes) {
+    this.url = url;
+    this.notes = notes;
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forAddress(
+                url.getHost(), url.getPort() < 0 ? DEFAULT_PORT : url.getPort())
+            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+            .keepAliveTime(CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    if (!usesTls(url)) {
+      builder.usePlaintext();
+    } else if (tls != null) {
+      builder.sslContext(tls);
+    }
+    this.channel = builder.build();
+  }
+
+  static boolean usesTls(URI url) {
+    return "https".equals(url.getScheme());
+  }
+
+  void usePassword(String user, String secret) {
+    password = AuthenticateRequest.newBuilder().setName(user).setPassword(secret).build();
+  }
+
+  void useToken(@Nullable String given) {
+    token = given;
+  }
+
+  /** For streams, which have no deadline and end when the member loses its leader. */
+  Channel channel() {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    if (token != null) {
+      headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    }
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  RangeResponse range(RangeRequest.Builder range) throws CopyException, InterruptedException {
+    return call(to -> KVGrpc.newBlockingV2Stub(to).range(range.build()));
+  }
+
+  <T> T call(Call<T> call) throws CopyException, InterruptedException {
+    long began = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        logIn();
+        T answer = call.on(ClientInterceptors.intercept(channel(), DEADLINE));
+        hasAnswered = true;
+        return answer;
+      } catch (StatusException e) {
+        boolean loginExpired = password != null && token != null && isLoginExpired(e.getStatus());
+        if (!hasAnswered
+            || !(loginExpired || isTemporary(e.getStatus()))
+            || System.nanoTime() - began > MAX_OUTAGE.toNanos()) {
+          throw new CopyException(describe(e), e);
+        }
+        if (loginExpired) {
+          token = null;
+        } else if (attempt == 1) {
+          notes.accept(
+              "%s; trying again for up to %d minutes"
+                  .formatted(describe(e), MAX_OUTAGE.toMinutes()));
+        }
+        Thread.sleep(PAUSE);
+        channel.resetConnectBackoff();
+      }
+    }
+  }
+
+  private void logIn() throws StatusException {
+    if (password != null && token == null) {
+      Channel limited = ClientInterceptors.intercept(channel, DEADLINE);
+      token = AuthGrpc.newBlockingV2Stub(limited).authenticate(password).getToken();
+    }
+  }
+
+  private static boolean isLoginExpired(Status status) {
+    return status.getCode() == Status.Code.UNAUTHENTICATED
+        || String.valueOf(status.getDescription())
+            .matches(".*revision (of auth store|in header) is old.*");
+  }
+
+  private static boolean isTemporary(Status status) {
+    return switch (status.getCode()) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> true;
+      case RESOURCE_EXHAUSTED ->
+          String.valueOf(status.getDescription()).contains("too many requests");
+      default -> false;
+    };
+  }
+
+  private String describe(StatusException failure) {
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    String cause = root instanceof StatusException ? "" : ": " + root.getMessage();
+    return String.valueOf(failure.getMessage()).lines().findFirst().orElse("")
+        + cause
+        + " ("
+        + url
+        + ")";
+  }
+
+  @Override
+  public String toString() {
+    return url.toString();
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+}

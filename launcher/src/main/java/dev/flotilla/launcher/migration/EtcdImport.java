@@ -1,0 +1,256 @@
+package dev.flotilla.launcher.migration;
+
+import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.TextFile;
+import dev.flotilla.tls.Pem;
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code flotilla import --etcd}, and its course. */
+public final class EtcdImport {
+  public static final int DEFAULT_PORT = EtcdEndpoint.DEFAULT_PORT;
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  @Option(
+      names = "--etcd",
+      required = true,
+      paramLabel = "URL",
+      description = "Where to copy from, as http://host:2379.")
+  private String url = "";
+
+  @Option(
+      names = "--to",
+      paramLabel = "URL",
+      description = "This cluster's port for etcd's clients. Default: that of the cluster.")
+  private @Nullable String to;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "Copies only keys with this prefix. Default: all.")
+  private String prefix = "";
+
+  @Option(names = "--once", description = "Copies the current keys and exits.")
+  private boolean once;
+
+  @Option(
+      names = "--after",
+      paramLabel = "REV",
+      description = "Resumes after this revision. An interrupted copy prints the revision to use.")
+  private @Nullable Long after;
+
+  @Option(
+      names = "--prune",
+      description = "Deletes this cluster's keys with the prefix that the source does not have.")
+  private boolean prune;
+
+  @Option(
+      names = "--etcd-ca",
+      paramLabel = "FILE",
+      description = "The source's certificate authorities. Default: the system's.")
+  private @Nullable Path authorities;
+
+  @Option(
+      names = "--etcd-cert",
+      paramLabel = "FILE",
+      description = "Your certificate for the source.")
+  private @Nullable Path certificate;
+
+  @Option(names = "--etcd-key", paramLabel = "FILE", description = "The key of --etcd-cert.")
+  private @Nullable Path key;
+
+  @Option(
+      names = "--etcd-user",
+      paramLabel = "NAME",
+      description = "Logs in to the source as this user.")
+  private @Nullable String user;
+
+  @Option(
+      names = "--etcd-password-file",
+      paramLabel = "FILE",
+      description = "A file with that user's password. Default: the one in ETCDCTL_PASSWORD.")
+  private @Nullable Path passwordFile;
+
+  /**
+   * This cluster's port for etcd's clients.
+   *
+   * @param tls null = the system's authorities are trusted
+   */
+  public record Target(URI url, @Nullable SslContext tls, @Nullable String token) {}
+
+  /** The URL of {@code --to}; null when it is not given. */
+  public @Nullable String to() {
+    return to;
+  }
+
+  /**
+   * @throws CommandFailure when the copy is refused or cannot go on
+   */
+  public void run(Target target, Terminal terminal, boolean json) throws InterruptedException {
+    if (after != null && after < 0) {
+      throw CommandFailure.usage("--after must not be negative.", "");
+    }
+    Consumer<String> notes = terminal::problem;
+    Terminal text = json ? terminal.withoutText() : terminal;
+    EtcdFollower follower = null;
+    try (EtcdEndpoint from = source(notes);
+        EtcdEndpoint into = new EtcdEndpoint(target.url(), target.tls(), notes)) {
+      into.useToken(target.token());
+      EtcdCopy copy = new EtcdCopy(from, into, prefix, notes);
+      copy.begin(after == null ? 0 : after, prune);
+      EtcdCopy.Pass initial = after == null ? copyAll(copy, text) : new EtcdCopy.Pass();
+      EtcdCopy.Pass last = initial;
+      if (!once || after != null) {
+        follower = new EtcdFollower(copy, after == null ? initial.revision : after);
+        if (!once) {
+          follow(follower, text);
+        }
+        last = follower.finish(POLL_INTERVAL);
+        text.line(
+            (last.isEqual() ? "Equal as of revision %d." : "Copied up to revision %d.")
+                .formatted(last.revision));
+      }
+      warnOfDifferences(last, terminal);
+      if (json) {
+        terminal.line(
+            Json.text(document(initial, last, follower == null ? 0 : follower.changes())));
+      }
+    } catch (CopyException e) {
+      throw CommandFailure.failed(
+          "The copy failed: " + e.getMessage() + ".",
+          follower == null ? advice(e) : "To resume, add --after " + follower.copied() + ".",
+          e);
+    }
+  }
+
+  private static String advice(CopyException failure) {
+    return switch (failure.code()) {
+      case UNAVAILABLE ->
+          "For a source with TLS use https://, with --etcd-ca, --etcd-cert and --etcd-key.";
+      case UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT ->
+          failure.isTooLarge()
+              ? ""
+              : "The source takes --etcd-user, and this cluster an admin's token or certificate.";
+      default -> "";
+    };
+  }
+
+  private static EtcdCopy.Pass copyAll(EtcdCopy copy, Terminal text)
+      throws CopyException, InterruptedException {
+    EtcdCopy.Pass pass = copy.synchronise(0);
+    text.line(
+        "%,d keys copied, as of revision %d; %,d with a lease left out%s"
+            .formatted(
+                pass.copied,
+                pass.revision,
+                pass.leased,
+                pass.deleted == 0 ? "" : "; %,d deleted".formatted(pass.deleted)));
+    return pass;
+  }
+
+  private static void follow(EtcdFollower follower, Terminal text)
+      throws CopyException, InterruptedException {
+    StopSignals signals = StopSignals.install();
+    text.line("Changes follow. Ctrl-C copies the last ones and exits.");
+    long reported = 0;
+    while (!signals.isRequested()) {
+      follower.follow(POLL_INTERVAL);
+      if (follower.changes() > reported) {
+        reported = follower.changes();
+        text.line("changes: %,d, up to revision %d".formatted(reported, follower.copied()));
+      }
+    }
+  }
+
+  private static void warnOfDifferences(EtcdCopy.Pass pass, Terminal terminal) {
+    if (!pass.isEqual()) {
+      terminal.problem(
+          "warning: the stores differ: %,d keys are only in this cluster, and %,d are missing or have other values here. For example: %s"
+              .formatted(pass.extra, pass.changed, String.join(", ", pass.examples)));
+      terminal.problem(
+          "         Unless programs use this cluster already, copy again with --prune and without --after.");
+    }
+  }
+
+  private static Map<String, @Nullable Object> document(
+      EtcdCopy.Pass initial, EtcdCopy.Pass last, long changes) {
+    return Json.object(
+        "copied", initial.copied,
+        "changes", changes,
+        "leased", last.leased,
+        "revision", last.revision,
+        "equal", last.isEqual(),
+        "onlyHere", last.extra,
+        "changedHere", last.changed);
+  }
+
+  private EtcdEndpoint source(Consumer<String> notes) {
+    URI from = ClusterOption.parse(url);
+    if (from.getUserInfo() != null) {
+      throw CommandFailure.usage(
+          "--etcd takes no user or password in its URL.", "Use --etcd-user.");
+    }
+    if (user == null && passwordFile != null) {
+      throw CommandFailure.usage("--etcd-password-file needs --etcd-user.", "");
+    }
+    String password = user == null ? "" : password();
+    EtcdEndpoint source = new EtcdEndpoint(from, sourceTls(from), notes);
+    if (user != null) {
+      source.usePassword(user, password);
+    }
+    return source;
+  }
+
+  private String password() {
+    if (passwordFile == null) {
+      String password = System.getenv("ETCDCTL_PASSWORD");
+      if (password == null) {
+        throw CommandFailure.usage(
+            "--etcd-user needs --etcd-password-file, or ETCDCTL_PASSWORD.", "");
+      }
+      return password;
+    }
+    try {
+      return TextFile.read(passwordFile).lines().findFirst().orElse("");
+    } catch (IOException e) {
+      throw CommandFailure.usage(
+          "--etcd-password-file: %s cannot be read: %s".formatted(passwordFile, TextFile.why(e)),
+          "");
+    }
+  }
+
+  private @Nullable SslContext sourceTls(URI from) {
+    if (authorities == null && certificate == null && key == null) {
+      return null;
+    }
+    if (!EtcdEndpoint.usesTls(from) || (certificate == null) != (key == null)) {
+      throw CommandFailure.usage(
+          "Certificates need --etcd https://..., and --etcd-cert goes with --etcd-key.", "");
+    }
+    try {
+      SslContextBuilder tls = GrpcSslContexts.forClient();
+      if (authorities != null) {
+        tls.trustManager(Pem.certificates(authorities));
+      }
+      if (certificate != null && key != null) {
+        tls.keyManager(ClientKey.read(key), Pem.certificates(certificate));
+      }
+      return tls.build();
+    } catch (IOException e) {
+      throw CommandFailure.usage(String.valueOf(e.getMessage()), "");
+    }
+  }
+}

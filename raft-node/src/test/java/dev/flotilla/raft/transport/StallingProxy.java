@@ -1,0 +1,66 @@
+package dev.flotilla.raft.transport;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** Forwards connections on loopback. One that has carried too many bytes stays open, and stalls. */
+final class StallingProxy implements AutoCloseable {
+  private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+  private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+  private volatile boolean hasStalled;
+
+  StallingProxy(int targetPort, long maxBytes) throws IOException {
+    Thread.ofVirtual()
+        .start(() -> {
+          try {
+            while (!server.isClosed()) {
+              Socket from = server.accept();
+              Socket to = new Socket(InetAddress.getLoopbackAddress(), targetPort);
+              sockets.addAll(List.of(from, to));
+              Thread.ofVirtual().start(() -> forward(from, to, maxBytes));
+              Thread.ofVirtual().start(() -> forward(to, from, maxBytes));
+            }
+          } catch (IOException e) {
+            // closed
+          }
+        });
+  }
+
+  private void forward(Socket from, Socket to, long maxBytes) {
+    byte[] buffer = new byte[8_192];
+    try {
+      for (long total = 0; total < maxBytes; ) {
+        int count = from.getInputStream().read(buffer);
+        if (count < 0) {
+          to.close();
+          return;
+        }
+        to.getOutputStream().write(buffer, 0, count);
+        total += count;
+      }
+      hasStalled = true;
+    } catch (IOException e) {
+      // closed
+    }
+  }
+
+  int port() {
+    return server.getLocalPort();
+  }
+
+  boolean hasStalled() {
+    return hasStalled;
+  }
+
+  @Override
+  public void close() throws IOException {
+    server.close();
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+  }
+}
