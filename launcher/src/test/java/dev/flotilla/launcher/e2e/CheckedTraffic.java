@@ -142,11 +142,6 @@ final class CheckedTraffic implements AutoCloseable {
         .toArray();
   }
 
-  /** A quantile of a phase's times. */
-  double millisAt(String name, double share) {
-    return millisAt(sortedNanos(name::equals), share);
-  }
-
   private String row(String title, Predicate<String> phases) {
     long[] sorted = sortedNanos(phases);
     return String.format(

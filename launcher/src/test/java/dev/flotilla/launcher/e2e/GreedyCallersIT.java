@@ -2,6 +2,7 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.function.BooleanSupplier;
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import java.io.IOException;
@@ -20,26 +21,26 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Clients with small requests notice little of {@linkplain GreedyCallers callers that want too
- * much}, and no process needs more memory than documented. Runs on request, because it needs the
- * machine for itself, and prints its measurements:
+ * Clients with small requests are served beside {@linkplain GreedyCallers callers that want too
+ * much}, and no process needs more memory than documented.
  *
- * <pre>
- * mvn -Pfull -pl launcher -am verify -Dit.test=GreedyCallersIT -Dtest=none
- *   -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
- *   -Dflotilla.greedy.seconds=600</pre>
+ * <p>Phases end by counts, and latencies are printed, not asserted: they depend on the machine. To
+ * measure them, give the phases a length with {@code -Dflotilla.greedy.seconds=600}, which also
+ * runs three groups, as processes and in one process.
  */
 @EnabledOnOs(OS.LINUX)
-@EnabledIfSystemProperty(named = "flotilla.greedy.seconds", matches = "[0-9]+")
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 class GreedyCallersIT {
-  private static final int SECONDS = Integer.getInteger("flotilla.greedy.seconds", 5);
+  private static final int SECONDS = Integer.getInteger("flotilla.greedy.seconds", 0);
   private static final int MAX_ALONE_SECONDS = 60;
   private static final int CLIENTS = 16;
   private static final String ALONE = "1 alone";
   private static final String BESIDE = "2 beside greedy callers";
 
-  private static final int MAX_SLOWDOWN = 2;
+  private static final int MIN_OPERATIONS = 2_000;
+
+  /** More than the balancer's memory for requests, so that it must have been given back. */
+  private static final long MIN_READ_BYTES = 128L << 20;
 
   /** docs/deploy.md: memory for a node or a balancer. */
   private static final long PROCESS_MIB = 1_024;
@@ -51,10 +52,11 @@ class GreedyCallersIT {
 
   @Test
   void smallClientsAreServedBesideGreedyOnesByProcesses(TestReporter figures) throws IOException {
-    smallClientsAreServed(figures, PROCESS_MIB, "--processes");
+    smallClientsAreServed(figures, PROCESS_MIB, "--processes", "--groups", SECONDS == 0 ? "1" : "3");
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "flotilla.greedy.seconds", matches = "[0-9]+")
   void smallClientsAreServedBesideGreedyOnesByOneProcess(TestReporter figures) throws IOException {
     smallClientsAreServed(figures, ONE_PROCESS_MIB);
   }
@@ -69,36 +71,37 @@ class GreedyCallersIT {
       try (greedy;
           traffic) {
         traffic.start(CLIENTS);
-        lasts(Math.min(SECONDS, MAX_ALONE_SECONDS));
+        int aloneSeconds = Math.min(SECONDS, MAX_ALONE_SECONDS);
+        lasts(aloneSeconds, () -> traffic.count() >= MIN_OPERATIONS);
         traffic.phase(ALONE);
-        lasts(Math.min(SECONDS, MAX_ALONE_SECONDS));
+        lasts(aloneSeconds, () -> traffic.countOf(ALONE) >= MIN_OPERATIONS);
         traffic.phase("2 beginning");
         greedy.start();
-        lasts(1);
+        lasts(0, () -> greedy.readBytes() > 0);
         traffic.phase(BESIDE);
-        lasts(SECONDS);
+        lasts(
+            SECONDS,
+            () -> traffic.countOf(BESIDE) >= MIN_OPERATIONS && greedy.readBytes() >= MIN_READ_BYTES);
         readBytes = greedy.readBytes();
         traffic.phase("3 end");
       }
       Map<String, Long> memory = peakMemoryMib(before);
       figures.publishEntry(traffic.table("all", _ -> true));
-      figures.publishEntry(readBytes / SECONDS / 1_000_000 + " MB/s read by greedy callers");
+      figures.publishEntry(readBytes / 1_000_000 + " MB read by greedy callers");
       figures.publishEntry("peak of resident memory, MiB: " + memory);
       traffic.assertNothingFailed();
-      assertThat(readBytes).as("bytes read by greedy callers").isPositive();
+      traffic.assertNothingIsLost(cluster.balancer());
       assertThat(cluster.file()).as("processes").isEqualTo(before);
       assertThat(memory.values()).as("MiB: " + memory).allMatch(mib -> mib <= maxMib);
-      assertThat(traffic.millisAt(BESIDE, 0.99))
-          .as("p99 in ms beside greedy callers")
-          .isLessThan(MAX_SLOWDOWN * traffic.millisAt(ALONE, 0.99));
     }
   }
 
-  private static void lasts(int seconds) {
+  /** Waits for both the time and the condition. */
+  private static void lasts(int seconds, BooleanSupplier enough) {
     long until = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
     Awaitility.await()
-        .atMost(Duration.ofSeconds(seconds + 60))
-        .until(() -> System.nanoTime() >= until);
+        .atMost(Duration.ofSeconds(seconds + 180))
+        .until(() -> System.nanoTime() - until >= 0 && enough.getAsBoolean());
   }
 
   private static Map<String, Long> peakMemoryMib(ProcessFile file) throws IOException {
