@@ -234,30 +234,49 @@ groups:
             {{ $value | printf "%.1f" }} requests a second get 429 from {{ $labels.instance }}: too many are in flight.
           runbook_url: docs/runbook.md#flotillabalanceroverloaded
 
+      # Either no move has ended for five minutes although slots are left, or one move has lasted that long.
+      - alert: FlotillaMoveStuck
+        expr: |
+          max by (job) (flotilla_move_slots_left)
+          and (
+            (max by (job) (flotilla_move_slots_left) > 0 and max by (job) (changes(flotilla_ring_epoch[5m])) == 0)
+            or max by (job) (flotilla_move_oldest_age_seconds) > 300
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A move of slots does not end, as {{ $labels.job }} sees it.
+          description: >-
+            {{ $labels.job }} reports that {{ $value }} slots still have to move, and that a move has made no progress
+            for five minutes or more.
+          runbook_url: docs/runbook.md#flotillamovestuck
+
   - name: flotilla-processes
     rules:
       # Longer than a restart takes. Clients do not notice one missing node.
       - alert: FlotillaNodeDown
-        expr: up{job="flotilla-node"} == 0
+        expr: up{job="flotilla-node"} == 0 or 0 * absent(up{job="flotilla-node"})
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: The node at {{ $labels.instance }} does not answer.
+          summary: "{{ if $labels.instance }}The node at {{ $labels.instance }} does not answer{{ else }}Prometheus knows no node{{ end }}."
           description: >-
-            Prometheus has had no metrics from {{ $labels.instance }} for a minute (up is {{ $value }}). The node is
+            Prometheus has had no metrics from {{ or $labels.instance $labels.job }} for a minute (up is {{ $value }}). The node is
             down, or its loop or disk hangs, or only its HTTP port cannot be reached.
           runbook_url: docs/runbook.md#flotillanodedown
 
+      # Without a pod there is no target, and so no series that could be 0.
       - alert: FlotillaBalancerDown
-        expr: up{job="flotilla-balancer"} == 0
+        expr: up{job="flotilla-balancer"} == 0 or 0 * absent(up{job="flotilla-balancer"})
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: The balancer at {{ $labels.instance }} does not answer.
+          summary: "{{ if $labels.instance }}The balancer at {{ $labels.instance }} does not answer{{ else }}Prometheus knows no balancer{{ end }}."
           description: >-
-            Prometheus has had no metrics from {{ $labels.instance }} for a minute (up is {{ $value }}). Clients without
+            Prometheus has had no metrics from {{ or $labels.instance $labels.job }} for a minute (up is {{ $value }}). Clients without
             another balancer cannot connect.
           runbook_url: docs/runbook.md#flotillabalancerdown
 

@@ -68,6 +68,37 @@ tests:
                 balancer cannot connect.
               runbook_url: docs/runbook.md#flotillabalancerdown
 
+  - name: the last pods of balancers and nodes are gone
+    interval: 15s
+    input_series:
+      - series: up{job="flotilla-balancer", instance="balancer:8080"}
+        values: 1+0x4 stale
+      - series: up{job="flotilla-node", instance="n1:8081"}
+        values: 1+0x4 stale
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: FlotillaBalancerDown
+      - eval_time: 3m
+        alertname: FlotillaBalancerDown
+        exp_alerts:
+          - exp_labels: {job: flotilla-balancer, severity: critical}
+            exp_annotations:
+              summary: Prometheus knows no balancer.
+              description: >-
+                Prometheus has had no metrics from flotilla-balancer for a minute (up is 0). Clients without another
+                balancer cannot connect.
+              runbook_url: docs/runbook.md#flotillabalancerdown
+      - eval_time: 3m
+        alertname: FlotillaNodeDown
+        exp_alerts:
+          - exp_labels: {job: flotilla-node, severity: warning}
+            exp_annotations:
+              summary: Prometheus knows no node.
+              description: >-
+                Prometheus has had no metrics from flotilla-node for a minute (up is 0). The node is down, or its loop
+                or disk hangs, or only its HTTP port cannot be reached.
+              runbook_url: docs/runbook.md#flotillanodedown
+
   - name: nine files in ten are open
     interval: 15s
     input_series:

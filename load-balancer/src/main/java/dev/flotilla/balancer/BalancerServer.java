@@ -1,5 +1,6 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
@@ -34,10 +35,7 @@ import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.tls.Credentials;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.core.metrics.Info;
@@ -116,21 +114,25 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(connections::close);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
+    RequestMetrics requests = new RequestMetrics(registry, Map.of());
     Router router =
         new Router(
             cluster,
             connections,
             environment,
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
-            new RequestMetrics(
-                registry,
-                cluster.groups().stream()
-                    .collect(Collectors.toMap(GroupView::id, GroupView::name))));
-    registerGauges(registry, router, options.version());
+            requests);
+    LayoutMetrics gauges = new LayoutMetrics(registry, cluster, router::breakers);
+    router.onChange(layout -> {
+      requests.follow(
+          layout.groups().stream().collect(Collectors.toMap(GroupView::id, GroupView::name)));
+      gauges.follow(layout);
+    });
+    registerVersion(registry, options.version());
     options.process().bindTo(registry);
     // The first request then finds known leaders and open streams.
     router.warmUp();
-    MetaLayout.follow(router, environment).ifPresent(meta -> closers.push(meta::close));
+    MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
     List<String> seeds =
         cluster.groups().stream()
             .flatMap(group -> group.members().stream())
@@ -150,6 +152,10 @@ public final class BalancerServer implements AutoCloseable {
             System::currentTimeMillis,
             () -> new TrafficMeter(registry, router::inFlight, System::nanoTime),
             audit::cluster);
+    Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
+    meta.map(store -> store.follow(StateKeys.PREFIX, watch::learn))
+        .ifPresent(follower -> closers.push(follower::close));
+    gauges.showMoves(watch::progress);
     AccessControl access =
         new AccessControl(
             access(options, router, environment, closers), jwt(options.jwt(), closers));
@@ -160,10 +166,9 @@ public final class BalancerServer implements AutoCloseable {
             admin,
             monitor(admin),
             watch,
-            MetaStore.of(cluster.groups(), router, environment)
-                .map(meta ->
+            meta.map(store ->
                     new ClusterOperations(
-                        StateStore.in(meta), new AdminNodeCalls(admin), System::currentTimeMillis))
+                        StateStore.in(store), new AdminNodeCalls(admin), System::currentTimeMillis))
                 .orElse(null),
             options.localNodes(),
             options.version(),
@@ -262,21 +267,7 @@ public final class BalancerServer implements AutoCloseable {
     return new ClusterMonitor(admin, System::currentTimeMillis, STATUS_TIMEOUT, false);
   }
 
-  private static void registerGauges(
-      PrometheusMeterRegistry registry, Router router, String version) {
-    for (CircuitBreaker breaker : router.breakers()) {
-      Gauge.builder("flotilla_balancer_circuit_state", breaker, BalancerServer::circuitState)
-          .description("A group's circuit breaker: 0 closed, 1 half open, 2 open.")
-          .tag("group", breaker.getName())
-          .register(registry);
-    }
-    for (GroupView group : router.groups()) {
-      double share = group.slots() / (double) Slots.COUNT;
-      Gauge.builder("flotilla_ring_share_ratio", () -> share)
-          .description("Share of all slots that the group owns.")
-          .tag("group", group.name())
-          .register(registry);
-    }
+  private static void registerVersion(PrometheusMeterRegistry registry, String version) {
     // Micrometer strips the suffix _info from its gauges; a native Prometheus metric keeps it.
     Info.builder()
         .name("flotilla_build_info")
@@ -284,14 +275,6 @@ public final class BalancerServer implements AutoCloseable {
         .labelNames("version")
         .register(registry.getPrometheusRegistry())
         .setLabelValues(version);
-  }
-
-  private static double circuitState(CircuitBreaker breaker) {
-    return switch (breaker.getState()) {
-      case CLOSED, DISABLED, METRICS_ONLY -> 0;
-      case HALF_OPEN -> 1;
-      case OPEN, FORCED_OPEN -> 2;
-    };
   }
 
   public int port() {

@@ -1,5 +1,8 @@
 package dev.flotilla.balancer;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.ArrayList;
+import java.util.List;
 import dev.flotilla.client.routing.GroupAnswer;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
@@ -12,7 +15,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -21,8 +23,8 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Metrics of the router. All meters are registered at the start: a counter that appears with its
- * first event has no rate for it.
+ * Metrics of the router. All meters of a group are registered when it appears: a counter that
+ * appears with its first event has no rate for it.
  */
 public final class RequestMetrics implements RouterEvents {
   private static final Duration[] BUCKETS =
@@ -30,11 +32,13 @@ public final class RequestMetrics implements RouterEvents {
           .mapToObj(millis -> Duration.ofNanos(Math.round(millis * 1e6)))
           .toArray(Duration[]::new);
 
-  private final Map<Integer, GroupMeters> groups = new HashMap<>();
+  private final Map<Integer, GroupMeters> groups = new ConcurrentHashMap<>();
+  private final MeterRegistry registry;
   private final Map<Op, Timer> durations;
 
   public RequestMetrics(MeterRegistry registry, Map<Integer, String> groupNames) {
-    groupNames.forEach((id, name) -> groups.put(id, new GroupMeters(registry, name)));
+    this.registry = registry;
+    follow(groupNames);
     durations =
         each(
             Op.measured(),
@@ -45,6 +49,19 @@ public final class RequestMetrics implements RouterEvents {
                     .tag("op", op.text())
                     .serviceLevelObjectives(BUCKETS)
                     .register(registry));
+  }
+
+  /** Adds the meters of new groups, and removes those of groups that are gone. */
+  public synchronized void follow(Map<Integer, String> groupNames) {
+    // Removed first: a new group may have the name of one that is gone.
+    for (int id : List.copyOf(groups.keySet())) {
+      GroupMeters gone = groupNames.containsKey(id) ? null : groups.remove(id);
+      if (gone != null) {
+        gone.all.forEach(registry::remove);
+      }
+    }
+    groupNames.forEach(
+        (id, name) -> groups.computeIfAbsent(id, _ -> new GroupMeters(registry, name)));
   }
 
   private static <E extends Enum<E>, M> Map<E, M> each(E[] values, Function<E, M> meter) {
@@ -62,6 +79,7 @@ public final class RequestMetrics implements RouterEvents {
     final Counter cacheHits;
     final Counter cacheMisses;
     final Counter redirects;
+    final List<Counter> all = new ArrayList<>();
 
     private final MeterRegistry registry;
     private final String group;
@@ -92,11 +110,14 @@ public final class RequestMetrics implements RouterEvents {
     }
 
     private Counter counter(String name, String description, String... tags) {
-      return Counter.builder("flotilla_balancer_" + name)
-          .description(description)
-          .tag("group", group)
-          .tags(tags)
-          .register(registry);
+      Counter counter =
+          Counter.builder("flotilla_balancer_" + name)
+              .description(description)
+              .tag("group", group)
+              .tags(tags)
+              .register(registry);
+      all.add(counter);
+      return counter;
     }
   }
 

@@ -50,4 +50,14 @@ class RequestMetricsTest {
     assertThat(requests(OutcomeCode.NOT_APPLIED)).isOne();
     assertThat(timed()).isZero();
   }
+
+  @Test
+  void metersComeAndGoWithTheirGroups() {
+    metrics.follow(Map.of(2, "g2"));
+    metrics.redirected(GROUP);
+    metrics.redirected(2);
+    assertThat(registry.getMeters()).noneMatch(meter -> "g1".equals(meter.getId().getTag("group")));
+    assertThat(registry.get("flotilla_balancer_redirects").tag("group", "g2").counter().count())
+        .isOne();
+  }
 }

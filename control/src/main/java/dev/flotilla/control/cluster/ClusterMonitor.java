@@ -1,5 +1,7 @@
 package dev.flotilla.control.cluster;
 
+import org.jspecify.annotations.Nullable;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -80,6 +82,25 @@ public final class ClusterMonitor {
           admin.retainOnly(poll.queried);
           return join(known, poll.answers);
         });
+  }
+
+  /**
+   * Queries all nodes that {@code meta} records, also those without a replica.
+   *
+   * @param state null = not known
+   */
+  public CompletableFuture<ClusterView> fetchRecorded(
+      List<GroupView> known, @Nullable ClusterState state) {
+    return state == null
+        ? fetchView(known, List.of())
+        : fetchView(known, spareAddresses(known, state)).thenApply(view -> view.with(state));
+  }
+
+  /** A member is asked at the address that the caller knows, which may differ from meta's. */
+  private static List<String> spareAddresses(List<GroupView> known, ClusterState state) {
+    Map<Integer, String> addresses = state.addresses();
+    known.forEach(group -> group.members().forEach(member -> addresses.remove(member.node())));
+    return List.copyOf(addresses.values());
   }
 
   private final class Poll {

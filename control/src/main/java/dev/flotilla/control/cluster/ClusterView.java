@@ -1,5 +1,17 @@
 package dev.flotilla.control.cluster;
 
+import java.util.stream.Collectors;
+import java.util.function.Predicate;
+import java.util.TreeMap;
+import java.util.SortedMap;
+import java.util.Set;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -16,15 +28,18 @@ import org.jspecify.annotations.Nullable;
  * @param groups ascending by id
  * @param nodes ascending by id; those without an id come first
  * @param events since the previous view, ascending by time
+ * @param overview the wanted state and the progress towards it; null until {@link #with} adds it
  */
 public record ClusterView(
     long atMillis,
     String cluster,
     List<Group> groups,
     List<Node> nodes,
-    List<ClusterEvent> events) {
+    List<ClusterEvent> events,
+    @Nullable Overview overview) {
 
-  public static final ClusterView EMPTY = new ClusterView(0, "", List.of(), List.of(), List.of());
+  public static final ClusterView EMPTY =
+      new ClusterView(0, "", List.of(), List.of(), List.of(), null);
 
   public ClusterView {
     groups = List.copyOf(groups);
@@ -48,6 +63,58 @@ public record ClusterView(
     return new ClusterJoin(before, atMillis, known, answers, ClusterJoin.NAMES_BY_ID).view();
   }
 
+  /**
+   * Adds what {@code meta} records. Groups and nodes that it has removed are left out, although a
+   * node may still report them, and so are the events of a group that is not founded yet.
+   */
+  public ClusterView with(ClusterState state) {
+    Predicate<Node> isRemoved =
+        node ->
+            state.nodes().getOrDefault(node.id(), NodeSpec.getDefaultInstance()).getState()
+                == NodeState.NODE_STATE_REMOVED;
+    Set<String> withoutEvents =
+        groups.stream()
+            .filter(group ->
+                stateOf(group, state) == GroupState.GROUP_STATE_REMOVED
+                    || stateOf(group, state) == GroupState.GROUP_STATE_FOUNDING)
+            .map(Group::name)
+            .collect(Collectors.toSet());
+    Set<String> removedNodes =
+        nodes.stream().filter(isRemoved).map(Node::name).collect(Collectors.toSet());
+    SortedMap<Integer, NodeStatus> answers = new TreeMap<>();
+    nodes.stream().filter(Node::answers).forEach(node -> answers.put(node.id(), node.status()));
+    return new ClusterView(
+        atMillis,
+        cluster,
+        groups.stream()
+            .filter(group -> stateOf(group, state) != GroupState.GROUP_STATE_REMOVED)
+            .toList(),
+        nodes.stream().filter(isRemoved.negate()).toList(),
+        events.stream()
+            .filter(event ->
+                !event.kind().isObservedExternally()
+                    || !(withoutEvents.contains(event.group())
+                        || removedNodes.contains(event.node())))
+            .toList(),
+        Overview.of(state, new NodeReports(answers), atMillis));
+  }
+
+  private static GroupState stateOf(Group group, ClusterState state) {
+    return state.specs().getOrDefault(group.id(), GroupSpec.getDefaultInstance()).getState();
+  }
+
+  /** What {@code meta} records of a group; empty without an {@link #overview}. */
+  public Optional<Overview.Group> wanted(Group group) {
+    return overview == null
+        ? Optional.empty()
+        : overview.groups().stream().filter(each -> each.id() == group.id()).findFirst();
+  }
+
+  /** Whether a group is still being founded, and so is not expected to have a leader. */
+  public boolean isFounding(Group group) {
+    return wanted(group).filter(wanted -> wanted.state().equals("founding")).isPresent();
+  }
+
   /** The cluster's problems and their remedies. */
   public Diagnosis diagnosis() {
     return Diagnosis.of(this);
@@ -62,7 +129,8 @@ public record ClusterView(
             cluster,
             groups.stream().filter(each -> each.name().equals(group)).toList(),
             nodes,
-            events);
+            events,
+            overview);
   }
 
   public Optional<Group> group(int id) {

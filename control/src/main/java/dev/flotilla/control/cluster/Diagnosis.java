@@ -1,5 +1,7 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
@@ -34,6 +36,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   /** An election that takes longer is considered stuck. */
   static final long ELECTION_MILLIS = 5_000;
+
+  /** A move takes seconds. One that has run or failed for this long is considered stuck. */
+  static final long STUCK_MOVE_SECONDS = 60;
 
   private static final long RECENT_MILLIS = 5_000;
   private static final int MAX_NAMED = 4;
@@ -75,10 +80,17 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     Diagnosis diagnosis() {
-      List<Group> unavailable = view.groups().stream().filter(group -> !isWritable(group)).toList();
+      List<Group> unavailable =
+          view.groups().stream()
+              .filter(group -> !isWritable(group) && !view.isFounding(group))
+              .toList();
       unavailable.forEach(this::examine);
       view.nodes().forEach(this::examine);
       view.groups().stream().filter(Group::takesWrites).forEach(this::examineMembers);
+      Overview overview = view.overview();
+      if (overview != null) {
+        overview.progress().moves().forEach(this::examine);
+      }
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =
           Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);
@@ -92,12 +104,37 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           && !group.leader().node().status().getDiskFull();
     }
 
+    /** Whether clients need the group. One for sharded keys may have no slots yet, or none left. */
+    private boolean hasData(Group group) {
+      boolean isEmpty =
+          group.kind() == GroupKind.KV
+              && view.wanted(group).filter(wanted -> wanted.slots() == 0).isPresent();
+      return !group.isMeta() && !isEmpty;
+    }
+
+    private void examine(Overview.RunningMove move) {
+      if (move.seconds() >= STUCK_MOVE_SECONDS) {
+        findings.add(
+            new Finding(
+                Severity.WARN,
+                List.of(move.source(), move.target()),
+                List.of(move.source()),
+                "its move of slots to "
+                    + move.target()
+                    + " does not end"
+                    + (move.trouble().isEmpty() ? "" : ": " + move.trouble()),
+                "remove the cause, and the move goes on by itself",
+                List.of("flotilla groups"),
+                Runbook.MOVE_STUCK,
+                view.atMillis() - 1_000 * move.seconds()));
+      }
+    }
+
     private String conclusion(List<Group> unavailable, double share) {
       if (view.groups().isEmpty()) {
         return "No group is known.";
       }
-      List<String> data =
-          unavailable.stream().filter(group -> !group.isMeta()).map(Group::name).toList();
+      List<String> data = unavailable.stream().filter(this::hasData).map(Group::name).toList();
       if (data.isEmpty() && !unavailable.isEmpty()) {
         return "Every group with data takes writes.";
       }
@@ -296,7 +333,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         Group group, String cause, String remedy, List<String> commands, Runbook runbook) {
       findings.add(
           new Finding(
-              group.isMeta() ? Severity.WARN : Severity.BAD,
+              hasData(group) ? Severity.BAD : Severity.WARN,
               List.of(group.name()),
               List.of(group.name()),
               cause,

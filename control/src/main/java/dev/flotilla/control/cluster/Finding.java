@@ -44,7 +44,8 @@ public record Finding(
     FOLLOWER_LAGGING("FlotillaFollowerLagging"),
     FOLLOWER_SILENT("FlotillaFollowerSilent"),
     DISK_FULL("FlotillaDiskFull"),
-    SLOW_FSYNC("FlotillaSlowFsync");
+    SLOW_FSYNC("FlotillaSlowFsync"),
+    MOVE_STUCK("FlotillaMoveStuck");
 
     private final String heading;
 

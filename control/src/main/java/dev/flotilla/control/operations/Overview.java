@@ -67,6 +67,7 @@ public record Overview(
    * @param bytesLeft an estimate
    * @param secondsLeft an estimate
    * @param steps what runs or waits apart from moves of slots, each in a few words
+   * @param longestPauseMicros how long moving slots refused requests at most, since the last change
    */
   public record Progress(
       boolean done,
@@ -75,7 +76,8 @@ public record Overview(
       long bytesLeft,
       long secondsLeft,
       List<RunningMove> moves,
-      List<String> steps) {}
+      List<String> steps,
+      long longestPauseMicros) {}
 
   /**
    * @param phase waiting, copying, committed or aborted
@@ -101,6 +103,11 @@ public record Overview(
         state.groups().values().stream().map(group -> group(state, reports, group)).toList(),
         state.addresses().keySet().stream().map(node -> node(state, reports, node)).toList(),
         progress(state, reports, nowMillis));
+  }
+
+  /** The names of the nodes that have no replica. */
+  public List<String> spareNodes() {
+    return nodes.stream().filter(node -> node.groups().isEmpty()).map(Node::name).toList();
   }
 
   private static Group group(ClusterState state, NodeReports reports, GroupLayout group) {
@@ -163,7 +170,8 @@ public record Overview(
         state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = steps(state, reports);
     boolean done = left.slots() == 0 && moves.isEmpty() && steps.isEmpty();
-    return new Progress(done, total, left.slots(), bytes, seconds, moves, steps);
+    return new Progress(
+        done, total, left.slots(), bytes, seconds, moves, steps, last.getLongestPauseMicros());
   }
 
   private static RunningMove move(ClusterState state, Move move, long nowMillis) {

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.admin;
 
+import tools.jackson.databind.DeserializationFeature;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.CommandFailure;
@@ -40,7 +42,7 @@ public interface ClusterCommands {
   @Command(
       name = "status",
       description = {
-        "Shows every node and group, what is wrong and what to do.",
+        "Shows every node and group, what moves, what is wrong and what to do.",
         "Exit code 5 when a group takes no writes."
       },
       footer = {
@@ -66,8 +68,9 @@ public interface ClusterCommands {
               .get("/api/status");
       return balancerStatus(groups, options);
     }
-    try (ClusterConnection cluster = options.connect(timeout, hash)) {
-      ClusterTable table = new ClusterTable(cluster.config(), cluster.fetchView(), hash);
+    try (ClusterConnection cluster = options.connect(timeout, hash);
+        RecordedViews views = new RecordedViews(cluster, Duration.ofSeconds(3))) {
+      ClusterTable table = new ClusterTable(cluster.config(), views.fetch(), hash);
       options.print(
           terminal(), table.document(), table.text(terminal(), options.cluster().argument()));
       if (cluster.config().isInsecure()) {
@@ -88,7 +91,7 @@ public interface ClusterCommands {
     List<String> leaderless = new ArrayList<>();
     for (JsonNode group : status.path("groups")) {
       String leader = group.path("leaderNode").asString("");
-      if (leader.isEmpty()) {
+      if (leader.isEmpty() && !group.path("state").asString("").equals("founding")) {
         leaderless.add(group.path("name").asString("?"));
       }
       table.row(
@@ -107,6 +110,15 @@ public interface ClusterCommands {
               .collect(Collectors.joining(" ")));
     }
     List<String> lines = new ArrayList<>(List.of(table.text(terminal()), ""));
+    if (status.has("progress")) {
+      lines.addAll(
+          ClusterTable.changes(
+              status.path("spareNodes").valueStream().map(JsonNode::asString).toList(),
+              Json.MAPPER
+                  .readerFor(Overview.Progress.class)
+                  .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                  .readValue(status.path("progress"))));
+    }
     status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
     lines.add(
         leaderless.isEmpty()
@@ -250,9 +262,10 @@ public interface ClusterCommands {
     }
     boolean serves = true;
     Deque<String> shown = new ArrayDeque<>();
-    try (ClusterConnection cluster = options.connect(Duration.ofMillis(900), false)) {
+    try (ClusterConnection cluster = options.connect(Duration.ofMillis(900), false);
+        RecordedViews views = new RecordedViews(cluster, Duration.ofMillis(900))) {
       for (long polls = 1; count == 0 || polls <= count; polls++) {
-        ClusterView view = cluster.fetchView();
+        ClusterView view = views.fetch();
         ClusterTable table = new ClusterTable(cluster.config(), view, false);
         serves = table.isServing();
         // The first view contains all events from before the command started.

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.launcher.topology.ChangeDisplay;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Group;
@@ -96,7 +98,23 @@ public final class ClusterTable {
           isUnreachable ? "" : member.node().status().getPid(),
           withHash && !isUnreachable ? hash(member) : "");
     }
-    return "%s%n%n%s".formatted(table.text(terminal), advice(terminal, diagnosis, arguments));
+    List<String> lines = new ArrayList<>(List.of(table.text(terminal), ""));
+    Overview overview = view.overview();
+    if (overview != null) {
+      lines.addAll(changes(overview.spareNodes(), overview.progress()));
+    }
+    lines.add(advice(terminal, diagnosis, arguments));
+    return String.join(System.lineSeparator(), lines);
+  }
+
+  /** Empty when every node has replicas and nothing changes. */
+  static List<String> changes(List<String> spareNodes, Overview.Progress progress) {
+    List<String> lines = new ArrayList<>();
+    if (!spareNodes.isEmpty()) {
+      lines.add("Without replicas: " + String.join(", ", spareNodes));
+    }
+    lines.addAll(ChangeDisplay.lines(progress));
+    return lines;
   }
 
   /** The local time of day, to the second. */
@@ -135,13 +153,23 @@ public final class ClusterTable {
   }
 
   Map<String, @Nullable Object> document() {
-    return document("nodes", rows().stream().map(this::document).toList(), view);
+    Map<String, @Nullable Object> document =
+        document("nodes", rows().stream().map(this::document).toList(), view);
+    Overview overview = view.overview();
+    if (overview != null) {
+      document.put("progress", overview.progress());
+      document.put("spareNodes", overview.spareNodes());
+    }
+    return document;
   }
 
   /** A document of the given list, followed by what is wrong with the cluster. */
   static Map<String, @Nullable Object> document(String name, List<?> list, ClusterView view) {
     List<String> leaderless =
-        view.groups().stream().filter(group -> group.leader() == null).map(Group::name).toList();
+        view.groups().stream()
+            .filter(group -> group.leader() == null && !view.isFounding(group))
+            .map(Group::name)
+            .toList();
     List<?> findings =
         view.diagnosis().findings().stream()
             .map(finding ->

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.topology;
 
+import java.util.ArrayList;
+import java.util.List;
 import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.CommandFailure;
@@ -135,6 +137,30 @@ public final class ChangeDisplay {
             change.slots() == 0 ? "" : change.slots() + " slots with ",
             Amounts.bytes(change.bytes()),
             Amounts.seconds(change.seconds()));
+  }
+
+  /** For {@code status}: the progress, and a line for each move. Empty when nothing changes. */
+  public static List<String> lines(Overview.Progress progress) {
+    if (progress.done()) {
+      return List.of();
+    }
+    List<String> lines = new ArrayList<>(List.of("Changing: " + line(progress)));
+    for (Overview.RunningMove move : progress.moves()) {
+      lines.add(
+          "  %s to %s: %s, %s slots with %s, for %s"
+              .formatted(
+                  move.source(),
+                  move.target(),
+                  move.phase(),
+                  move.slots(),
+                  Amounts.bytes(move.bytes()),
+                  Amounts.seconds(move.seconds())));
+    }
+    if (progress.longestPauseMicros() > 0) {
+      long millis = Math.ceilDiv(progress.longestPauseMicros(), 1_000);
+      lines.add("  the longest pause of a slot was " + millis + " ms");
+    }
+    return lines;
   }
 
   /** As in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}. */

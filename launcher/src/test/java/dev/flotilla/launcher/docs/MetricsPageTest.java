@@ -42,7 +42,7 @@ final class MetricsPageTest {
 
   @TempDir Path temp;
 
-  private record Metric(String name, String type, Set<String> labels) {}
+  private record Metric(String name, String type, Set<String> labels, String help) {}
 
   @Test
   void thePageNamesEveryMetricAndNoOther() throws Exception {
@@ -89,9 +89,9 @@ final class MetricsPageTest {
             List.of(
                 "# Metrics",
                 "",
-                "Nodes and balancers serve these at `/metrics` of their HTTP ports, each with its"
-                    + " meaning:",
-                "`curl -s 127.0.0.1:8081/metrics | grep HELP`. No label holds a key. Alert rules"
+                "Nodes and balancers serve these at `/metrics` of their HTTP ports. A node's metrics"
+                    + " also have the label `node`.",
+                "No label holds a key, and a group's series end when it is removed. Alert rules"
                     + " and dashboards are in `deploy/`.",
                 "`MetricsPageTest` writes this page.",
                 "",
@@ -113,17 +113,15 @@ final class MetricsPageTest {
     return String.join("\n", lines);
   }
 
-  /** One row for the metrics that have the same labels and kind. */
   private static void table(List<String> lines, String scrape) {
-    Map<String, List<String>> rows = new TreeMap<>();
+    lines.add("| metric | kind | labels | meaning |");
+    lines.add("| --- | --- | --- | --- |");
     for (Metric metric : metrics(scrape).values()) {
-      String labels = metric.labels().isEmpty() ? "none" : quoted(metric.labels());
-      rows.computeIfAbsent(labels + " | " + metric.type(), _ -> new ArrayList<>())
-          .add(metric.name());
+      List<String> labels = metric.labels().stream().filter(name -> !name.equals("node")).toList();
+      lines.add(
+          "| `%s` | %s | %s | %s |"
+              .formatted(metric.name(), metric.type(), quoted(labels), metric.help().strip()));
     }
-    lines.add("| labels | kind | metrics |");
-    lines.add("| --- | --- | --- |");
-    rows.forEach((head, names) -> lines.add("| " + head + " | " + quoted(names) + " |"));
   }
 
   private static String quoted(Collection<String> names) {
@@ -156,7 +154,9 @@ final class MetricsPageTest {
     types.forEach((name, type) -> {
       if (name.startsWith("flotilla_")) {
         assertThat(helps.get(name)).as("the meaning of " + name).isNotBlank();
-        metrics.put(name, new Metric(name, type, labels.getOrDefault(name, new TreeSet<>())));
+        metrics.put(
+            name,
+            new Metric(name, type, labels.getOrDefault(name, new TreeSet<>()), helps.get(name)));
       }
     });
     return metrics;

@@ -183,6 +183,9 @@ final class DashboardIT {
     assertThat(browser.findElements(test("group-card")))
         .extracting(card -> attribute(card, "data-group"))
         .containsExactly("g1", "g2", "g3", "etcd", "meta");
+    await(() -> browser.findElements(By.cssSelector("[data-open=true]")).isEmpty());
+    picture("1-healthy-collapsed");
+    click(find("groups-expand"));
     assertThat(browser.findElements(test("member-row"))).as("three for each group").hasSize(15);
     await(() -> !browser.findElements(By.cssSelector("[data-kind=leader]")).isEmpty());
     await(() -> browser.findElements(By.cssSelector("#chart-rate canvas")).size() == 1);
@@ -329,7 +332,9 @@ final class DashboardIT {
     await(() -> find("runbook-dialog").getText().contains("Clients get 503 NO_LEADER"));
     browser.switchTo().activeElement().sendKeys(Keys.ESCAPE);
     await(() -> !find("runbook-dialog").isDisplayed());
+    assertThat(attribute(card("g1"), "data-open")).as("opened by its trouble").isEqualTo("true");
     picture("3-without-quorum");
+    click(find("groups-expand"));
     for (String node : List.of("n1", "n2", "n3")) {
       if (attribute(row(node), "data-role").equals("UNREACHABLE")) {
         press(node, "restart");
@@ -375,6 +380,47 @@ final class DashboardIT {
 
   @Test
   @Order(9)
+  void withThirtyGroupsSharesMoveAndChartsAndKeysStayOnTheFirstScreen() throws IOException {
+    await(DashboardIT::isWell);
+    click(find("groups-expand"));
+    browser.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", 1_440, "height", 900, "deviceScaleFactor", 1, "mobile", false));
+    long slotsBefore = slotsOf("g1");
+    HttpApi operator = new HttpApi(URI.create("http://" + cluster.balancer()), TIMEOUT);
+    for (int group = 4; group <= 30; group++) {
+      HttpApi.Response added = operator.post("/api/groups", Map.of("name", "g" + group));
+      assertThat(added.status()).as(added.detail()).isEqualTo(200);
+    }
+    await(() -> find("shares-wanted").findElements(By.tagName("li")).size() == 30);
+    await(() -> slotsOf("g1") < slotsBefore && find("change").getText().contains("slots moved"));
+    // A finding, such as a slow disk of this machine, takes room of its own above the groups.
+    String roomBelowKeyInput =
+        """
+        const advice = document.getElementById('advice');
+        const open = [...document.querySelectorAll('[data-open=true]'), advice];
+        const taken = open.reduce((sum, each) => sum + each.offsetHeight, 0);
+        const bottom = document.getElementById('key-input').getBoundingClientRect().bottom;
+        return Math.round(innerHeight - (bottom + scrollY - taken));
+        """;
+    assertThat((Long) browser.executeScript(roomBelowKeyInput)).isPositive();
+    assertThat(browser.findElements(test("group-card")))
+        .hasSize(32)
+        .allMatch(WebElement::isDisplayed);
+    assertThat(Accessibility.tooFaint(browser)).as("contrast of shares").isEmpty();
+    browser.executeScript("window.scrollTo(0, 0)");
+    picture("6-thirty-groups");
+  }
+
+  private static long slotsOf(String group) {
+    return Long.parseLong(
+        attribute(
+            find("shares-now").findElement(By.cssSelector("[data-group=" + group + "]")),
+            "data-slots"));
+  }
+
+  @Test
+  @Order(10)
   void aNarrowWindowHoldsEverythingWithoutScrollingSideways() throws IOException {
     // A window of the browser is at least 500 wide, a phone is not.
     browser.executeCdpCommand(
@@ -389,7 +435,7 @@ final class DashboardIT {
   }
 
   @Test
-  @Order(10)
+  @Order(11)
   void withoutABalancerThePageSaysThatItIsOld() throws IOException {
     cluster.killBalancer();
     await(() -> !attribute(find("connection"), "data-state").equals("live"));

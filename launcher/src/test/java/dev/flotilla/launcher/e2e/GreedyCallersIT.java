@@ -52,7 +52,8 @@ class GreedyCallersIT {
 
   @Test
   void smallClientsAreServedBesideGreedyOnesByProcesses(TestReporter figures) throws IOException {
-    smallClientsAreServed(figures, PROCESS_MIB, "--processes", "--groups", SECONDS == 0 ? "1" : "3");
+    smallClientsAreServed(
+        figures, PROCESS_MIB, "--processes", "--groups", SECONDS == 0 ? "1" : "3");
   }
 
   @Test
@@ -81,7 +82,8 @@ class GreedyCallersIT {
         traffic.phase(BESIDE);
         lasts(
             SECONDS,
-            () -> traffic.countOf(BESIDE) >= MIN_OPERATIONS && greedy.readBytes() >= MIN_READ_BYTES);
+            () ->
+                traffic.countOf(BESIDE) >= MIN_OPERATIONS && greedy.readBytes() >= MIN_READ_BYTES);
         readBytes = greedy.readBytes();
         traffic.phase("3 end");
       }

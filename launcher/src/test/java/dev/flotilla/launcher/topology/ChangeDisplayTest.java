@@ -39,7 +39,7 @@ class ChangeDisplayTest {
         List.of(),
         List.of(),
         new Overview.Progress(
-            slotsLeft == 0, 4_096, slotsLeft, 48L << 20, 9, List.of(), List.of()));
+            slotsLeft == 0, 4_096, slotsLeft, 48L << 20, 9, List.of(), List.of(), 0));
   }
 
   private int show(Supplier<Overview> cluster, boolean holds) throws InterruptedException {
@@ -86,5 +86,18 @@ class ChangeDisplayTest {
     flags.dryRun = true;
     assertThat(show(ChangeDisplayTest::noAnswer, false)).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("nothing was changed");
+  }
+
+  @Test
+  void theStatusHasALineForEachMoveAndTheLongestPause() {
+    Overview.RunningMove move = new Overview.RunningMove("g1", "g4", 64, "copying", "", 2_048, 3);
+    assertThat(
+            ChangeDisplay.lines(
+                new Overview.Progress(
+                    false, 4_096, 96, 48L << 20, 9, List.of(move), List.of(), 22_400)))
+        .containsExactly(
+            "Changing: 4000 of 4096 slots moved, 48 MiB and about 9 s left",
+            "  g1 to g4: copying, 64 slots with 2.0 KiB, for 3 s",
+            "  the longest pause of a slot was 23 ms");
   }
 }

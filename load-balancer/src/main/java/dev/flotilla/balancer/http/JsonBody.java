@@ -45,6 +45,11 @@ public final class JsonBody {
     return MAPPER.createArrayNode();
   }
 
+  /** A record or a list of records, with its components as fields. */
+  public static JsonNode of(Object value) {
+    return MAPPER.valueToTree(value);
+  }
+
   public static byte[] bytes(ObjectNode json) {
     return MAPPER.writeValueAsBytes(json);
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
@@ -39,13 +40,35 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .groups()
         .forEach(group ->
             groups.add(
-                group(group, traffic.byGroup().getOrDefault(group.name(), Traffic.Rates.NONE))));
+                addWanted(
+                    group(group, traffic.byGroup().getOrDefault(group.name(), Traffic.Rates.NONE)),
+                    snapshot.cluster(),
+                    group)));
+    addProgress(json, snapshot.cluster());
     json.set("balancer", balancer(traffic));
     Diagnosis diagnosis = snapshot.diagnosis();
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
     json.set("findings", findings(diagnosis));
     return JsonBody.bytes(json);
+  }
+
+  /** Adds what {@code meta} records of a group, if that is known. */
+  static ObjectNode addWanted(ObjectNode json, ClusterView cluster, ClusterView.Group group) {
+    cluster
+        .wanted(group)
+        .ifPresent(
+            wanted -> json.put("state", wanted.state()).put("wantedSlots", wanted.wantedSlots()));
+    return json;
+  }
+
+  /** Adds the progress of changes and the nodes without a replica, if they are known. */
+  static void addProgress(ObjectNode json, ClusterView cluster) {
+    Overview overview = cluster.overview();
+    if (overview != null) {
+      json.set("progress", JsonBody.of(overview.progress()));
+      json.set("spareNodes", JsonBody.of(overview.spareNodes()));
+    }
   }
 
   static ArrayNode findings(Diagnosis diagnosis) {

@@ -13,7 +13,6 @@ import dev.flotilla.client.routing.KvService;
 import dev.flotilla.slot.Slots;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -42,14 +41,17 @@ public final class StatusController {
   /** Groups with leader, term and members, from the nodes' current status. */
   @GetMapping("/api/status")
   ObjectNode status() {
-    ClusterView cluster = KvCalls.await(operator.monitor().fetchView(service.groups(), List.of()));
+    ClusterView cluster = KvCalls.await(operator.watch().fetchView(operator.monitor()));
     ObjectNode json =
         JsonBody.object()
             .put("clusterId", service.layout().clusterId())
             .put("ringEpoch", service.slots().epoch())
             .put("slots", Slots.COUNT);
     ArrayNode groups = json.putArray("groups");
-    cluster.groups().forEach(group -> groups.add(group(group)));
+    cluster
+        .groups()
+        .forEach(group -> groups.add(DashboardJson.addWanted(group(group), cluster, group)));
+    DashboardJson.addProgress(json, cluster);
     json.set("findings", DashboardJson.findings(cluster.diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {

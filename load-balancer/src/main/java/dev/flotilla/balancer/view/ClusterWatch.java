@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.view;
 
+import java.util.concurrent.CompletableFuture;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
@@ -40,6 +44,12 @@ public final class ClusterWatch implements AutoCloseable {
   private final Consumer<ClusterEvent> audit;
   private final Feed feed = new Feed();
 
+  /** The layout's keys in {@code meta}; null until they are known. */
+  private volatile @Nullable MetaCopy recorded;
+
+  /** Parsed when a view needs it, because the keys change many times a second during moves. */
+  private volatile @Nullable ClusterState state;
+
   // Guarded by this.
   private final List<Watcher> watchers = new ArrayList<>();
   private final StatusHistory history;
@@ -76,6 +86,29 @@ public final class ClusterWatch implements AutoCloseable {
   /** Starts polling. */
   public void start() {
     poll();
+  }
+
+  /** Takes the newest copy of the layout's keys in {@code meta}. */
+  public void learn(MetaCopy copy) {
+    recorded = copy;
+  }
+
+  /** Asks the nodes now, through a monitor of the caller's. */
+  public CompletableFuture<ClusterView> fetchView(ClusterMonitor through) {
+    MetaCopy copy = recorded;
+    ClusterState known = state;
+    if (copy != null && (known == null || known.revision() != copy.revision())) {
+      known = ClusterState.of(copy).orElse(null);
+      state = known;
+    }
+    return through.fetchRecorded(service.groups(), known);
+  }
+
+  /** The progress of changes at the last poll; empty before {@code meta} has been read. */
+  public synchronized Optional<Overview.Progress> progress() {
+    return Optional.ofNullable(last)
+        .map(snapshot -> snapshot.cluster().overview())
+        .map(Overview::progress);
   }
 
   /** The diagnosis from the last poll; empty before the first. */
@@ -203,8 +236,7 @@ public final class ClusterWatch implements AutoCloseable {
       pollNumber = ++pollCount;
     }
     var _ =
-        monitor
-            .fetchView(service.groups(), List.of())
+        fetchView(monitor)
             .thenAccept(this::publish)
             .whenComplete((_, failure) -> {
               if (failure != null) {

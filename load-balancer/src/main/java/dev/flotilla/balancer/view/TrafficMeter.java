@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.view;
 
+import java.util.HashSet;
 import dev.flotilla.balancer.view.Traffic.Latency;
 import dev.flotilla.balancer.view.Traffic.Rates;
 import io.micrometer.core.instrument.Counter;
@@ -28,6 +29,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
 
   // Guarded by this.
   private final Map<Meter.Id, Double> counts = new HashMap<>();
+  private final Set<Meter.Id> seen = new HashSet<>();
   private static final Set<String> READS = Set.of("get", "scan", "mvcc_query", "mvcc_watch");
 
   private NavigableMap<Double, Double> buckets = new TreeMap<>();
@@ -67,6 +69,8 @@ public final class TrafficMeter implements Supplier<Traffic> {
     for (Counter retried : registry.find("flotilla_balancer_retries").counters()) {
       retries += growth(retried) / seconds;
     }
+    counts.keySet().retainAll(seen); // groups are removed
+    seen.clear();
     return new Traffic(perOp, byGroup, failed, retries, inFlight.getAsInt(), latency());
   }
 
@@ -77,6 +81,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
 
   private double growth(Counter counter) {
     double count = counter.count();
+    seen.add(counter.getId());
     Double before = counts.put(counter.getId(), count);
     return before == null ? count : count - before;
   }

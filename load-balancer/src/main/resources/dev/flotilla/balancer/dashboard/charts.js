@@ -5,7 +5,7 @@ import { clock, micros, rate } from './format.js';
 import { HISTORY_SECONDS } from './state.js';
 import uPlot from './vendor/uPlot.esm.js';
 
-const HEIGHT = 200;
+const HEIGHT = 160;
 
 /** Lines differ in dash as well as in colour. */
 const RATE_LINES = [

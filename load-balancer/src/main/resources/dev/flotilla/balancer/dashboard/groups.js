@@ -1,13 +1,17 @@
-// The cards, one per group. With many groups: a filter, pages, and collapsible tables.
+// The cards, one per group. A healthy group is a small tile until it is opened.
 
 import { byId, prefersReducedMotion, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
-import { integer, NONE, percent, rate, size } from './format.js';
+import { integer, list, percent, rate, size } from './format.js';
 import { memberTable } from './members.js';
 import { levelOf } from './state.js';
 import { strip } from './strip.js';
 import { groupWord } from './verdict.js';
 
-const PAGE_SIZE = 12;
+/** Further groups in trouble stay coloured tiles: one dead node can affect many groups. */
+const MAX_OPENED_BY_TROUBLE = 3;
+
+/** Up to this many groups, tiles also show their load. */
+const FEW = 12;
 
 /** The filter is shown for this many groups or more. */
 const FILTER_FROM = 5;
@@ -28,9 +32,6 @@ export function matching({ groups, findings }, text, onlyTrouble) {
   });
 }
 
-/** On narrow screens the tables of healthy groups are collapsed. */
-const NARROW = matchMedia('(max-width: 600px)');
-
 const LEVELS = ['bad', 'warn', 'ok'];
 
 function fact(label, value) {
@@ -42,22 +43,24 @@ export class GroupsView {
   #filter = byId('group-filter');
   #onlyTrouble = byId('group-trouble');
   #actions;
-  #page = 0;
   #state = null;
-  /** Whether a group's table is expanded. Set by the user, or when the group becomes unhealthy. */
+  /** Whether a group's card is open. Only the user sets it. */
   #unfolded = new Map();
+  #troubled = new Set();
 
   /** @param actions stepDown(group) and fault(action, node) */
   constructor(actions) {
     this.#actions = actions;
-    const restart = () => {
-      this.#page = 0;
+    this.#filter.addEventListener('input', () => this.#draw());
+    this.#onlyTrouble.addEventListener('change', () => this.#draw());
+    byId('groups-expand').addEventListener('click', () => {
+      const open = !this.#isAnyOpen();
+      this.#unfolded.clear();
+      if (open) {
+        this.#state?.snapshot?.groups.forEach((group) => this.#unfolded.set(group.name, true));
+      }
       this.#draw();
-    };
-    this.#filter.addEventListener('input', restart);
-    this.#onlyTrouble.addEventListener('change', restart);
-    byId('groups-back').addEventListener('click', () => this.#turn(-1));
-    byId('groups-next').addEventListener('click', () => this.#turn(1));
+    });
   }
 
   update(state) {
@@ -77,12 +80,10 @@ export class GroupsView {
       this.#filter.value = '';
       this.#onlyTrouble.checked = false;
     }
-    const at = this.#matching().findIndex((group) => group.name === name);
-    this.#page = Math.floor(at / PAGE_SIZE);
     this.#unfolded.set(name, true);
     this.#draw();
     const card = this.#cards.querySelector(`[data-group="${CSS.escape(name)}"]`);
-    card?.querySelector('h3')?.focus({ preventScroll: true });
+    card?.querySelector('h3 button')?.focus({ preventScroll: true });
     card?.scrollIntoView({ block: 'nearest', behavior: prefersReducedMotion() ? 'auto' : 'smooth' });
     return card !== null;
   }
@@ -91,11 +92,8 @@ export class GroupsView {
     return matching(this.#state.snapshot, this.#filter.value, this.#onlyTrouble.checked);
   }
 
-  #turn(by) {
-    this.#page += by;
-    this.#draw();
-    byId('groups-title').focus({ preventScroll: true });
-    byId('groups-title').scrollIntoView({ block: 'nearest' });
+  #isAnyOpen() {
+    return [...this.#unfolded.values()].some((open) => open);
   }
 
   #draw() {
@@ -104,23 +102,18 @@ export class GroupsView {
     }
     const groups = this.#state.snapshot.groups;
     const found = this.#matching();
-    const pages = Math.max(1, Math.ceil(found.length / PAGE_SIZE));
-    this.#page = Math.min(Math.max(0, this.#page), pages - 1);
-    const from = this.#page * PAGE_SIZE;
-    const shown = found.slice(from, from + PAGE_SIZE);
     this.#forget(groups);
+    this.#openTroubled(found);
 
     const filtered = this.#filter.value !== '' || this.#onlyTrouble.checked;
     show(byId('group-tools'), filtered || groups.length >= FILTER_FROM);
-    show(byId('groups-pager'), pages > 1);
-    setAttr(byId('groups-back'), 'aria-disabled', this.#page === 0 ? 'true' : null);
-    setAttr(byId('groups-next'), 'aria-disabled', this.#page === pages - 1 ? 'true' : null);
-    setText(byId('groups-page'), `${from + 1}–${from + shown.length} of ${found.length}`);
+    setText(byId('groups-expand'), this.#isAnyOpen() ? 'Collapse all' : 'Expand all');
+    setAttr(this.#cards, 'data-few', groups.length <= FEW ? '' : null);
     setText(byId('groups-note'), this.#note(groups, found));
 
     const lostFocus = reconcile(
       this.#cards,
-      shown,
+      found,
       (group) => group.name,
       (group) => this.#card(group),
     );
@@ -138,7 +131,11 @@ export class GroupsView {
         ? 'No group is in trouble.'
         : 'No group matches.';
     }
-    return found.length === groups.length ? '' : `${found.length} of ${groups.length} groups`;
+    if (found.length < groups.length) {
+      return `${found.length} of ${groups.length} groups`;
+    }
+    const spare = this.#state.snapshot.spareNodes;
+    return spare.length === 0 ? '' : `Nodes without replicas: ${list(spare)}`;
   }
 
   #forget(groups) {
@@ -150,24 +147,22 @@ export class GroupsView {
     }
   }
 
-  #isUnfolded(group, level) {
-    if (!this.#unfolded.has(group.name)) {
-      if (this.#state.snapshot.groups.length <= PAGE_SIZE && !NARROW.matches) {
-        return true;
-      }
-      if (level !== 'ok') {
-        // Stays expanded after recovery, to avoid a layout shift.
-        this.#unfolded.set(group.name, true);
-      }
-    }
-    return this.#unfolded.get(group.name) === true;
+  /** The worst groups are open while they are in trouble, unless the user has decided. */
+  #openTroubled(sorted) {
+    const { findings } = this.#state.snapshot;
+    const troubled = sorted.filter((group) => levelOf(group, findings) !== 'ok');
+    this.#troubled = new Set(troubled.slice(0, MAX_OPENED_BY_TROUBLE).map((group) => group.name));
+  }
+
+  #isOpen(name) {
+    return this.#unfolded.get(name) ?? this.#troubled.has(name);
   }
 
   #card(group) {
     const name = group.name;
     const titleId = `group-${group.id}-title`;
     const levelIcon = icon('ok');
-    const levelWord = h('span');
+    const levelWord = h('span', { class: 'level' });
     const leader = h('strong');
     const term = h('span');
     const share = h('span');
@@ -177,18 +172,18 @@ export class GroupsView {
     const stored = h('span');
     const past = strip();
     const table = memberTable(name, (action, node) => this.#actions.fault(action, node));
-    const foldWord = h('span');
-    const title = h('h3', { id: titleId, tabindex: '-1' });
+    const brief = h('span', { class: 'brief' });
+    const load = h('span', { class: 'load' });
     const fold = h('button', {
       type: 'button',
-      class: 'small',
+      class: 'fold',
       on: {
         click: () => {
-          this.#unfolded.set(name, fold.getAttribute('aria-expanded') !== 'true');
+          this.#unfolded.set(name, !this.#isOpen(name));
           this.#draw();
         },
       },
-    }, foldWord, h('span', { class: 'visually-hidden', text: ` of ${name}` }));
+    }, levelIcon, h('span', { id: titleId, class: 'name', text: name }), brief, load);
     const stepDown = h('button', {
       type: 'button',
       class: 'small',
@@ -197,7 +192,6 @@ export class GroupsView {
       text: 'Step down',
       on: { click: () => this.#actions.stepDown(name) },
     });
-    title.append(name);
     const root = h(
       'article',
       {
@@ -209,8 +203,8 @@ export class GroupsView {
       h(
         'div',
         { class: 'card-head' },
-        title,
-        h('span', { class: 'level' }, levelIcon, levelWord),
+        h('h3', {}, fold),
+        levelWord,
         h(
           'dl',
           { class: 'facts' },
@@ -222,7 +216,7 @@ export class GroupsView {
           fact('Writes/s', writes),
           fact('Failed/s', failed),
         ),
-        h('span', { class: 'card-tools' }, fold, stepDown),
+        h('span', { class: 'card-tools' }, stepDown),
       ),
       past.root,
       table.root,
@@ -233,7 +227,7 @@ export class GroupsView {
       setAttr(root, 'data-leader', now.leader ?? '');
       setAttr(root, 'data-quorum', now.quorum);
       setAttr(root, 'data-level', level);
-      setIcon(levelIcon, level);
+      setIcon(levelIcon, now.state === 'founding' ? 'candidate' : level);
       setText(levelWord, groupWord(now));
       setText(leader, now.leader ?? 'none');
       setAttr(leader, 'data-mark', now.leader === null ? 'bad' : null);
@@ -244,16 +238,20 @@ export class GroupsView {
       setText(failed, rate(now.rates.failed));
       setAttr(failed, 'data-mark', (now.rates.failed ?? 0) >= 0.05 ? 'warn' : null);
       setText(stored, `${integer(now.keys)} in ${size(now.bytes)}`);
-      past.update(this.#state.moments, name);
       setAttr(stepDown, 'aria-disabled', now.leader === null ? 'true' : null);
-      const open = this.#isUnfolded(now, level);
+      setText(brief, now.state === 'active' ? (now.leader ?? 'no leader') : now.state);
+      setText(load, `${integer(now.keys)} keys, ${rate(now.rates.reads + now.rates.writes)}/s`);
+      const open = this.#isOpen(name);
+      const hadFocus = !open && root.contains(document.activeElement);
       setAttr(fold, 'aria-expanded', open);
-      setText(foldWord, open ? 'Hide members' : `Members (${now.members.length || NONE})`);
-      const hadFocus = !open && table.root.contains(document.activeElement);
-      show(table.root, open);
+      setAttr(fold, 'title', `${name}: ${groupWord(now)}`);
+      setAttr(root, 'data-open', open);
+      if (open) {
+        past.update(this.#state.moments, name);
+      }
       const lostRow = open && table.update(now, this.#state.snapshot.chaos);
       if (hadFocus || lostRow) {
-        title.focus({ preventScroll: true });
+        fold.focus({ preventScroll: true });
       }
     };
     return { root, update };

@@ -13,6 +13,7 @@ import { KeyList } from './keylist.js';
 import { KeyEditor } from './keys.js';
 import { LocateView } from './locate.js';
 import { startLogIn } from './login.js';
+import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
 import { State } from './state.js';
 import { Stream } from './stream.js';
@@ -22,6 +23,7 @@ const state = new State();
 const header = new HeaderView();
 const feed = new FeedView();
 const advice = new AdviceView();
+const shares = new SharesView();
 
 let charts = null;
 const nextTheme = startTheme(byId('theme-toggle'), () => charts?.repaint());
@@ -75,6 +77,7 @@ function drawAll() {
   if (snapshot !== null) {
     draw('totals', () => header.describe(snapshot));
     draw('advice', () => advice.update(snapshot));
+    draw('shares', () => shares.update(snapshot));
     draw('groups', () => groups.update(state));
     draw('locate', () => locate.update(state));
     draw('charts', () => charts.update(state));

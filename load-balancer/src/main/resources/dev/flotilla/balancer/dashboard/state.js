@@ -77,6 +77,8 @@ function group(raw) {
     kind: text(from.kind) ?? 'kv',
     slots: number(from.slots),
     share: number(from.share),
+    state: text(from.state) ?? 'active',
+    wantedSlots: number(from.wantedSlots) ?? number(from.slots),
     leader: text(from.leader),
     term: number(from.term),
     voters: number(from.voters),
@@ -97,6 +99,32 @@ function group(raw) {
 
 function texts(value) {
   return array(value, MAX_GROUPS).map(text).filter((each) => each !== null);
+}
+
+function move(raw) {
+  const from = object(raw);
+  return {
+    source: text(from.source) ?? '?',
+    target: text(from.target) ?? '?',
+    trouble: text(from.trouble),
+  };
+}
+
+/** The progress of a change of groups or nodes; null when nothing changes. */
+function progress(raw) {
+  const from = object(raw);
+  if (from.done !== false) {
+    return null;
+  }
+  return {
+    slotsTotal: number(from.slotsTotal) ?? 0,
+    slotsLeft: number(from.slotsLeft) ?? 0,
+    bytesLeft: number(from.bytesLeft) ?? 0,
+    secondsLeft: number(from.secondsLeft) ?? 0,
+    longestPauseMicros: number(from.longestPauseMicros) ?? 0,
+    moves: array(from.moves, MAX_GROUPS).map(move),
+    steps: texts(from.steps),
+  };
 }
 
 function finding(raw, at) {
@@ -133,6 +161,8 @@ export function normalise(raw) {
     clusterId: text(from.clusterId),
     version: text(from.version),
     ringEpoch: number(from.ringEpoch),
+    progress: progress(from.progress),
+    spareNodes: texts(from.spareNodes),
     chaos: from.chaos === true,
     insecure: from.insecure === true,
     grafana: safeLink(from.grafana),
@@ -169,7 +199,7 @@ function traffic(raw) {
 /** Whether a group is ok, or the severity of the worst finding about it. */
 export function levelOf(group, findings) {
   // The finding about a dead node may name only another of its groups.
-  const unnamed = group.answering < group.voters ? 'warn' : 'ok';
+  const unnamed = group.answering < group.voters && group.state !== 'founding' ? 'warn' : 'ok';
   return findings.find((each) => each.groups.has(group.name))?.severity ?? unnamed;
 }
 

@@ -481,6 +481,8 @@ paths:
                   slots: {type: integer}
                   leader: {type: string, nullable: true}
                   clusterSize: {type: integer}
+                  progress: {$ref: "#/components/schemas/Progress"}
+                  spareNodes: {type: array, items: {type: string}, description: "Nodes without a replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
                   findings:
                     type: array
                     description: What is wrong and what to do, the most severe first. Empty when all is well.
@@ -507,6 +509,8 @@ paths:
                         leaderNode: {type: string, nullable: true}
                         term: {type: integer, format: int64}
                         size: {type: integer, description: Members.}
+                        state: {type: string, enum: [founding, active, draining]}
+                        wantedSlots: {type: integer, description: What it owns once all moves are done.}
                         slots: {type: integer}
                         kind: {type: string, enum: [kv, mvcc], description: "`kv` owns slots, `mvcc` is one ordered keyspace."}
                         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
@@ -1103,4 +1107,7 @@ components:
               slots: {type: integer}
               phase: {type: string}
               trouble: {type: string, description: "Why it waits, or why its last attempt failed; empty when neither."}
+              bytes: {type: integer, format: int64}
+              seconds: {type: integer, format: int64, description: "Since it began, failed attempts included."}
         steps: {type: array, items: {type: string}, description: What runs or waits apart from moves of slots.}
+        longestPauseMicros: {type: integer, format: int64, description: The longest time that moving slots were frozen since the last change.}

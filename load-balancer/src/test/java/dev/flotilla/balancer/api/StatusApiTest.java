@@ -2,6 +2,8 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.JsonNode;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
@@ -115,5 +117,20 @@ final class StatusApiTest {
         .contains("flotilla_balancer_redirects_total{group=\"g1\"}")
         .contains("flotilla_balancer_retries_total{group=\"g1\",reason=\"node_lost\"}")
         .contains("flotilla_balancer_in_flight");
+  }
+
+  @Test
+  void theStatusShowsWhatMovesOnceMetaIsKnown() {
+    try (TestApi api = new TestApi(new FakeKv(3), TestApi.LIMITS)) {
+      assertThat(api.call("GET", "/api/status", "").body()).doesNotContain("progress");
+      assertThat(api.call("DELETE", "/api/groups/g2", "").statusCode()).isEqualTo(200);
+      api.operator.services().watch().learn(api.operator.meta.state.copy());
+      JsonNode status = JsonMapper.shared().readTree(api.call("GET", "/api/status", "").body());
+      assertThat(status.at("/groups/1/state").asString()).isEqualTo("draining");
+      assertThat(status.at("/groups/1/wantedSlots").asInt()).isZero();
+      assertThat(status.at("/progress/slotsLeft").asInt())
+          .isPositive()
+          .isEqualTo(status.at("/groups/1/slots").asInt());
+    }
   }
 }

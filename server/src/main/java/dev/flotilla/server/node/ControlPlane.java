@@ -1,5 +1,7 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.control.move.MoveSettings;
+import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.GroupCalls;
 import java.util.function.UnaryOperator;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -66,6 +68,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final LayoutFollower known;
   private final Network network;
   private final UnaryOperator<GroupCalls> faults;
+  private final MoveListener moves;
   private final CleanupStack resources = new CleanupStack();
   private final Executor serial;
   private final RouterEnvironment environment;
@@ -93,7 +96,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       HostedGroups groups,
       LayoutFollower known,
       Network network,
-      UnaryOperator<GroupCalls> faults) {
+      UnaryOperator<GroupCalls> faults,
+      MoveListener moves) {
+    this.moves = moves;
     this.faults = faults;
     this.file = file;
     this.node = node;
@@ -277,7 +282,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         nodes,
         environment,
         serial,
-        new MoveOptions(System::currentTimeMillis));
+        new MoveOptions(System::currentTimeMillis, MoveSettings.DEFAULT, moves));
   }
 
   @Override

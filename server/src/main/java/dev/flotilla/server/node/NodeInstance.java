@@ -120,9 +120,17 @@ public final class NodeInstance {
                   config.adminFromAnywhere(),
                   new MetaRules(layout.current().config().meta().id(), layout::state)));
       SecurityMeters security = new SecurityMeters(config, credentials);
+      MoveMeters moves = new MoveMeters();
       NodeMeters meters =
           new NodeMeters(
-              layout::current, self, node.metrics(), stateMachines, server, network, security);
+              layout::current,
+              self,
+              node.metrics(),
+              stateMachines,
+              server,
+              network,
+              security,
+              moves);
       ProcessMeters.begin();
       http =
           cleanup.add(
@@ -138,7 +146,8 @@ public final class NodeInstance {
                   groups,
                   layout,
                   network,
-                  faults == null ? UnaryOperator.identity() : faults.moves()::wrap));
+                  faults == null ? UnaryOperator.identity() : faults.moves()::wrap,
+                  moves));
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, replicas));
       cleanup.forget();

@@ -21,12 +21,14 @@ record NodeMeters(
     StateMachines machines,
     NodeServer server,
     Network network,
-    SecurityMeters security) {
+    SecurityMeters security,
+    MoveMeters moves) {
 
   String scrape() {
     MetricsPage page = MetricsPage.of(self.name());
     node(page, metrics);
     connections(page);
+    moves.addTo(page);
     security.bindTo(page.registry());
     ClusterConfig config = layout.get().config();
     metrics.groups().forEach((id, of) -> group(page.with("group", config.groupName(id)), id, of));

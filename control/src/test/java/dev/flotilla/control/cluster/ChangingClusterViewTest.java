@@ -1,0 +1,130 @@
+package dev.flotilla.control.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.FakeCluster;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.control.v1.NodeState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The view while groups and nodes come and go. g1 is on n1 to n3; n4 to n6 are spare. */
+final class ChangingClusterViewTest {
+  private final FakeCluster cluster = new FakeCluster(1, 6);
+  private ClusterView before = ClusterView.EMPTY;
+  private long atMillis = 1_000_000;
+
+  /** Without what meta records. */
+  private ClusterView poll() {
+    Map<String, NodeAnswer> answers = new HashMap<>();
+    for (int node = 1; node <= 6; node++) {
+      String address = FakeCluster.node(node).getAddress();
+      answers.put(
+          address,
+          cluster
+              .status(node, address)
+              .join()
+              .<NodeAnswer>map(status -> new NodeAnswer.Answered(status))
+              .orElse(new NodeAnswer.Unreachable("does not answer")));
+    }
+    List<GroupView> known = cluster.state.groups().values().stream().map(Layout::view).toList();
+    before = ClusterView.of(before, atMillis, known, answers);
+    return before;
+  }
+
+  private List<Finding> findingsAbout(String group, ClusterView view) {
+    return view.diagnosis().findings().stream()
+        .filter(finding -> finding.subjects().contains(group))
+        .toList();
+  }
+
+  private void addG2AndLoseItsNodes() {
+    NewGroup group = new NewGroup("g2", "kv", 1, List.of("n4", "n5", "n6"));
+    cluster.operations.addGroup(group, ChangeOptions.DEFAULT).join();
+    poll();
+    cluster.down.addAll(List.of(4, 5, 6));
+  }
+
+  private void setStateOfG2(GroupState state) {
+    StateChange change =
+        new StateChange(cluster.state)
+            .put(cluster.state.specs().get(2).toBuilder().setState(state).build());
+    cluster.apply(
+        state == GroupState.GROUP_STATE_REMOVED ? change.delete(StateKeys.GROUPS + 2) : change);
+  }
+
+  @Test
+  void aGroupIsAnOutageOnlyOnceItHasSlots() {
+    addG2AndLoseItsNodes();
+    ClusterView founding = poll().with(cluster.state);
+    assertThat(findingsAbout("g2", founding)).isEmpty();
+    assertThat(founding.events()).noneMatch(event -> "g2".equals(event.group()));
+    assertThat(founding.overview().progress().steps())
+        .containsExactly("founding g2: waits for n4, n5, n6");
+
+    setStateOfG2(GroupState.GROUP_STATE_ACTIVE);
+    assertThat(findingsAbout("g2", poll().with(cluster.state)))
+        .extracting(Finding::severity)
+        .containsExactly(Severity.WARN);
+
+    cluster.finishMoves();
+    assertThat(findingsAbout("g2", poll().with(cluster.state)))
+        .extracting(Finding::severity)
+        .containsExactly(Severity.BAD);
+  }
+
+  @Test
+  void whatIsRemovedIsGoneAlthoughItsLastStatusIsRemembered() {
+    addG2AndLoseItsNodes();
+    setStateOfG2(GroupState.GROUP_STATE_REMOVED);
+    cluster.apply(
+        new StateChange(cluster.state)
+            .put(FakeCluster.node(6).toBuilder().setState(NodeState.NODE_STATE_REMOVED).build()));
+    ClusterView polled = poll();
+    assertThat(polled.group(2)).isPresent();
+
+    ClusterView view = polled.with(cluster.state);
+    assertThat(view.group(2)).isEmpty();
+    assertThat(view.nodes()).extracting(ClusterView.Node::id).containsExactly(1, 2, 3, 4, 5);
+    assertThat(view.events())
+        .extracting(ClusterEvent::text)
+        .containsExactly("n4 does not answer", "n5 does not answer");
+  }
+
+  @Test
+  void aMoveThatKeepsFailingBecomesAFindingWithItsCause() {
+    addG2AndLoseItsNodes();
+    cluster.apply(
+        new StateChange(cluster.state)
+            .put(
+                Move.newBuilder()
+                    .setSource(1)
+                    .setTarget(2)
+                    .setPhase(MovePhase.MOVE_PHASE_WAITING)
+                    .setStartedAtMillis(atMillis)
+                    .setProblem("g2 has no leader")
+                    .build()));
+    atMillis += 59_000;
+    assertThat(poll().with(cluster.state).diagnosis().findings())
+        .noneMatch(finding -> finding.runbook() == Runbook.MOVE_STUCK);
+    atMillis += 1_000;
+    assertThat(poll().with(cluster.state).diagnosis().findings())
+        .filteredOn(finding -> finding.runbook() == Runbook.MOVE_STUCK)
+        .singleElement()
+        .extracting(Finding::text)
+        .asString()
+        .startsWith("g1: its move of slots to g2 does not end: g2 has no leader;");
+  }
+}

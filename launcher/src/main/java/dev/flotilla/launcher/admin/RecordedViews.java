@@ -1,0 +1,50 @@
+package dev.flotilla.launcher.admin;
+
+import dev.flotilla.client.meta.MetaConnection;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.server.layout.FileLayout;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Views of a cluster with what {@code meta} records: the wanted state and the running moves. While
+ * that group does not answer, a view has only what the nodes say.
+ */
+final class RecordedViews implements AutoCloseable {
+  private final ClusterConnection cluster;
+  private final Duration timeout;
+  private @Nullable MetaConnection meta;
+
+  RecordedViews(ClusterConnection cluster, Duration timeout) {
+    this.cluster = cluster;
+    this.timeout = timeout;
+  }
+
+  ClusterView fetch() {
+    ClusterView view = cluster.fetchView();
+    if (view.groups().stream()
+        .noneMatch(group -> GroupView.isMeta(group.name(), group.kind()) && group.takesWrites())) {
+      return view;
+    }
+    if (meta == null) {
+      meta = new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
+    }
+    return StateStore.in(meta.store())
+        .read()
+        .thenApply(view::with)
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .exceptionally(_ -> view)
+        .join();
+  }
+
+  @Override
+  public void close() {
+    if (meta != null) {
+      meta.close();
+    }
+  }
+}

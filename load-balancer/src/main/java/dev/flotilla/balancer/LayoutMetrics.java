@@ -1,0 +1,116 @@
+package dev.flotilla.balancer;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.operations.Overview.Progress;
+import dev.flotilla.control.operations.Overview.RunningMove;
+import dev.flotilla.slot.Slots;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.MultiGauge.Row;
+import io.micrometer.core.instrument.Tags;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+
+/** Gauges of the groups that exist, and of the slots on their way between them. Thread-safe. */
+final class LayoutMetrics {
+  private final MeterRegistry registry;
+  private final Supplier<List<CircuitBreaker>> breakers;
+  private final MultiGauge shares;
+  private final MultiGauge circuits;
+  private volatile Layout layout;
+
+  LayoutMetrics(MeterRegistry registry, Layout first, Supplier<List<CircuitBreaker>> breakers) {
+    this.registry = registry;
+    this.breakers = breakers;
+    this.layout = first;
+    shares =
+        MultiGauge.builder("flotilla_ring_share_ratio")
+            .description("Share of all slots that the group owns.")
+            .register(registry);
+    circuits =
+        MultiGauge.builder("flotilla_balancer_circuit_state")
+            .description("A group's circuit breaker: 0 closed, 1 half open, 2 open.")
+            .register(registry);
+    Gauge.builder("flotilla_ring_epoch", () -> layout.slots().epoch())
+        .description("Version of the slot table; it rises with every move.")
+        .register(registry);
+  }
+
+  /** The gauges read their values at each scrape, so only groups that come or go change them. */
+  synchronized void follow(Layout newest) {
+    layout = newest;
+    shares.register(rows(this::share));
+    circuits.register(rows(this::circuitState));
+  }
+
+  private List<Row<?>> rows(ToDoubleFunction<String> ofGroup) {
+    return layout.groups().stream()
+        .map(GroupView::name)
+        .<Row<?>>map(name -> Row.of(Tags.of("group", name), () -> ofGroup.applyAsDouble(name)))
+        .toList();
+  }
+
+  private double share(String group) {
+    Layout now = layout;
+    return now.groups().stream()
+            .filter(view -> view.name().equals(group))
+            .mapToInt(view -> now.slots().slotCount(view.id()))
+            .sum()
+        / (double) Slots.COUNT;
+  }
+
+  private double circuitState(String group) {
+    return breakers.get().stream()
+        .filter(breaker -> breaker.getName().equals(group))
+        .mapToInt(breaker ->
+            switch (breaker.getState()) {
+              case CLOSED, DISABLED, METRICS_ONLY -> 0;
+              case HALF_OPEN -> 1;
+              case OPEN, FORCED_OPEN -> 2;
+            })
+        .sum();
+  }
+
+  /**
+   * @param progress empty while it is not known; the gauges are 0 then
+   */
+  void showMoves(Supplier<Optional<Progress>> progress) {
+    gauge(progress, "slots_left", "Slots that still have to move.", Progress::slotsLeft);
+    gauge(
+        progress,
+        "left_bytes",
+        "Estimate of the data that still has to move.",
+        Progress::bytesLeft);
+    gauge(
+        progress,
+        "left_seconds",
+        "Estimate of the time until all has moved.",
+        Progress::secondsLeft);
+    gauge(
+        progress,
+        "oldest_age_seconds",
+        "How long the oldest move has been running, failed attempts included.",
+        now -> now.moves().stream().mapToLong(RunningMove::seconds).max().orElse(0));
+    gauge(
+        progress,
+        "longest_pause_seconds",
+        "The longest time that moving slots were frozen, since the last change of the groups.",
+        now -> now.longestPauseMicros() / 1e6);
+  }
+
+  private void gauge(
+      Supplier<Optional<Progress>> progress,
+      String name,
+      String description,
+      ToDoubleFunction<Progress> value) {
+    Gauge.builder(
+            "flotilla_move_" + name, () -> progress.get().map(value::applyAsDouble).orElse(0.0))
+        .description(description)
+        .register(registry);
+  }
+}

@@ -1,0 +1,40 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.control.move.MoveListener;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.raft.DurationStat;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The moves that a node has driven, which it does while it leads {@code meta}. Thread-safe. */
+final class MoveMeters implements MoveListener {
+  private final LongAdder completed = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final LongAdder slots = new LongAdder();
+  private final LongAdder bytes = new LongAdder();
+  private final DurationStat pauses = new DurationStat();
+
+  @Override
+  public void completed(Move move) {
+    completed.increment();
+    slots.add(move.getSlotsCount());
+    bytes.add(move.getBytes());
+  }
+
+  @Override
+  public void failed(Move move) {
+    failed.increment();
+  }
+
+  @Override
+  public void paused(long nanos) {
+    pauses.record(nanos);
+  }
+
+  void addTo(MetricsPage page) {
+    page.counter("move_completed", "Moves of slots that ended at their target.", completed);
+    page.counter("move_failed", "Attempts to move slots that failed; they are repeated.", failed);
+    page.counter("move_slots", "Slots that have moved.", slots);
+    page.counter("move_bytes", "Bytes of keys and values in the slots that have moved.", bytes);
+    page.timer("move_pause", "Time for which the slots of a move were frozen.", pauses);
+  }
+}
