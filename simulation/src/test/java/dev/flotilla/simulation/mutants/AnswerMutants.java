@@ -45,7 +45,7 @@ final class AnswerMutants {
             .edit(
                 "RouteCall",
                 "channel.command(group.id, body, timeoutMillis, onReply);",
-                "CallerIdentity fresh = ownIdentity && lastTerm >= 0 && sent > 1 ?"
+                "CallerIdentity fresh = session != null && lastTerm >= 0 && sent > 1 ?"
                     + " group.session.begin() : null; channel.command( group.id, fresh =="
                     + " null ? body : request.encode(fresh),"
                     + " timeoutMillis, onReply);"));
