@@ -57,7 +57,7 @@ public final class NodeAgent implements AutoCloseable {
     CompletableFuture<?> found();
 
     /** Called when the node begins to lead {@code meta}. */
-    Driver newDriver();
+    ClusterDriver newDriver();
   }
 
   private final Node node;
@@ -69,7 +69,7 @@ public final class NodeAgent implements AutoCloseable {
   private final Backoff backoff;
 
   private @Nullable ClusterState state;
-  private @Nullable Driver driver;
+  private @Nullable ClusterDriver driver;
   private boolean running;
   private boolean again;
   private boolean retrying;

@@ -7,7 +7,7 @@ import com.google.protobuf.Parser;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
-import dev.flotilla.control.driver.Driver;
+import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
@@ -123,9 +123,10 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
     return Objects.requireNonNull(groups.get(id));
   }
 
-  Driver drive() {
+  ClusterDriver drive() {
     MoveOptions options = new MoveOptions(cluster::millis, settings, this);
-    Driver driver = new Driver(this, this, cluster, environment, cluster.executor(), options);
+    ClusterDriver driver =
+        new ClusterDriver(this, this, cluster, environment, cluster.executor(), options);
     cluster.followers.add(state -> later(latencyMicros(), () -> driver.update(state)));
     driver.update(cluster.state);
     return driver;

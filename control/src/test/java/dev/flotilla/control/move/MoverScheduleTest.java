@@ -2,7 +2,7 @@ package dev.flotilla.control.move;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.control.driver.Driver;
+import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.move.MoveScene.Fault;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -32,7 +32,7 @@ class MoverScheduleTest {
     scene.setWeight(3, 1);
     List<CheckingClient> clients = clients(scene);
     scene.faults = () -> scene.random.nextInt(40) > 0 ? Fault.NONE : anyFault(scene);
-    Deque<Driver> drivers = new ArrayDeque<>(List.of(scene.drive()));
+    Deque<ClusterDriver> drivers = new ArrayDeque<>(List.of(scene.drive()));
     for (int round = 0; round < 40; round++) {
       scene.cluster.pass(Duration.ofMillis(10 * scene.random.nextInt(40)));
       scene.metaDown = scene.random.nextInt(15) == 0;
@@ -77,7 +77,7 @@ class MoverScheduleTest {
       List<CheckingClient> clients = List.of(new CheckingClient(scene, 1));
       scene.afterStep = _ -> clients.getFirst().checkReads();
       scene.cluster.pass(Duration.ofMillis(200));
-      Driver first = scene.drive();
+      ClusterDriver first = scene.drive();
       int disturbed = call;
       scene.faults =
           () -> {

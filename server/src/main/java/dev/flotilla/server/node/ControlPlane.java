@@ -19,7 +19,7 @@ import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.LayoutRefresh;
-import dev.flotilla.control.driver.Driver;
+import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.NodeAgent;
 import dev.flotilla.control.driver.ReplicaPlan;
 import dev.flotilla.control.move.MoveOptions;
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Connects a node to {@code meta}: it follows the cluster's state, and gives the {@link NodeAgent}
- * and the {@link Driver} their connections and their one thread.
+ * and the {@link ClusterDriver} their connections and their one thread.
  */
 final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
@@ -269,14 +269,14 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   }
 
   @Override
-  public Driver newDriver() {
+  public ClusterDriver newDriver() {
     if (ownRouter == null) {
       GrpcConnections connections =
           connections(NodeClient.Options.of(file.clusterId()).forControl());
       ownConnections = connections;
       ownRouter = router(connections);
     }
-    return new Driver(
+    return new ClusterDriver(
         store,
         faults.apply(new RouterGroupCalls(ownRouter)),
         nodes,

@@ -3,7 +3,7 @@ package dev.flotilla.simulation.control;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.control.RouterGroupCalls;
-import dev.flotilla.control.driver.Driver;
+import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.NodeAgent;
 import dev.flotilla.control.driver.ReplicaPlan;
 import dev.flotilla.control.move.MoveListener;
@@ -42,7 +42,7 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   private @Nullable ClusterState state;
 
   /** A driver that runs whether or not this node leads {@code meta}. */
-  private @Nullable Driver extraDriver;
+  private @Nullable ClusterDriver extraDriver;
 
   /**
    * @param saved the last layout that the node's previous process knew
@@ -157,9 +157,9 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   }
 
   @Override
-  public Driver newDriver() {
+  public ClusterDriver newDriver() {
     StepInterceptor steps = plane.steps();
-    return new Driver(
+    return new ClusterDriver(
         steps.wrap(store, process),
         steps.wrap(new RouterGroupCalls(process.router()), process),
         new SimulatedNodeCalls(world, process),

@@ -3,7 +3,7 @@ package dev.flotilla.simulation.determinism;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.Router;
-import dev.flotilla.control.driver.Driver;
+import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.raft.core.RaftCore;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -158,7 +158,7 @@ final class DeterminismTest {
               SimulatedDisk.class,
               KvStateMachine.class,
               Router.class,
-              Driver.class,
+              ClusterDriver.class,
               Slots.class,
               Simulation.class)) {
         all.putAll(ClassFiles.besides(anchor));

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
-class DriverTest {
+class ClusterDriverTest {
   private static final ChangeOptions NOW = ChangeOptions.DEFAULT;
   private static final Duration A_WHILE = Duration.ofSeconds(10);
 
@@ -33,9 +33,9 @@ class DriverTest {
 
   private final FakeCluster cluster = new FakeCluster(2, 6);
 
-  private Driver drive() {
-    Driver driver =
-        new Driver(
+  private ClusterDriver drive() {
+    ClusterDriver driver =
+        new ClusterDriver(
             cluster,
             SILENT_GROUPS,
             cluster,

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * Runs beside the leader of {@code meta}, for as long as it leads. It keeps nothing that a
  * successor needs, and writes only by comparison, so two drivers at once are harmless.
  */
-public final class Driver implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Driver.class);
+public final class ClusterDriver implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterDriver.class);
   private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final SerialPorts ports;
@@ -45,7 +45,7 @@ public final class Driver implements AutoCloseable {
   /**
    * @param serial runs one task at a time, in order
    */
-  public Driver(
+  public ClusterDriver(
       StateStore store,
       GroupCalls groups,
       NodeCalls nodes,
