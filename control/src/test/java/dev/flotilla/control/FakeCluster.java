@@ -63,6 +63,9 @@ public final class FakeCluster implements StateStore, NodeCalls {
   public final ClusterOperations operations = new ClusterOperations(this, this, this::millis);
   public final List<Consumer<ClusterState>> followers = new ArrayList<>();
 
+  /** Replicas of groups that {@code meta} does not have. Every node reports them. */
+  public final List<ReplicaStatus> strayReplicas = new ArrayList<>();
+
   /** Runs once, between the decision of the next change and its commit. */
   public Runnable beforeCommit = () -> {};
 
@@ -184,6 +187,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
         status.addReplicas(replica(group, node));
       }
     }
+    status.addAllReplicas(strayReplicas);
     return CompletableFuture.completedFuture(Optional.of(status.build()));
   }
 

@@ -69,7 +69,7 @@ final class GroupChanges {
     List<NodeSpec> nodes = wanted.nodes().isEmpty() ? leastLoaded() : named(wanted.nodes());
     GroupSpec.Builder spec =
         GroupSpec.newBuilder()
-            .setId(freeId(wanted.name()))
+            .setId(freeId(wanted.name(), kind))
             .setName(wanted.name())
             .setKind(kind)
             .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, wanted.weight()) : 0)
@@ -311,16 +311,36 @@ final class GroupChanges {
   }
 
   /** The number at the end of the name, as in the cluster file, unless it was ever used. */
-  private int freeId(String name) {
+  private int freeId(String name, GroupKind kind) {
+    // Clients use the keyspace with the lowest id unless they name one, so that must not change.
+    int lowest = kind == GroupKind.GROUP_KIND_MVCC ? defaultKeyspace() + 1 : 1;
     Matcher number = TRAILING_NUMBER.matcher(name);
     IntStream preferred =
         number.find() ? IntStream.of(Integer.parseInt(number.group())) : IntStream.empty();
     // Other ids begin high, so that they do not take the numbers of later names.
     return IntStream.concat(
             preferred, IntStream.range(0, MAX_ID).map(i -> (2_000 + i) % MAX_ID + 1))
-        .filter(id -> id >= 1 && id <= MAX_ID && !state.specs().containsKey(id))
+        .filter(id -> id >= lowest && id <= MAX_ID && !isUsed(id))
         .findFirst()
         .orElseThrow(() -> RefusedChange.conflict("All " + MAX_ID + " ids of groups are used."));
+  }
+
+  /** The id of the first keyspace; 0 = there is none. */
+  private int defaultKeyspace() {
+    return state.specs().values().stream()
+        .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_MVCC && !isMeta(spec))
+        .filter(spec -> spec.getState() != GroupState.GROUP_STATE_REMOVED)
+        .mapToInt(GroupSpec::getId)
+        .min()
+        .orElse(0);
+  }
+
+  /** Nodes may have founded a group from an edited cluster file, with slots that others own. */
+  private boolean isUsed(int id) {
+    return state.specs().containsKey(id)
+        || reports.nodes().values().stream()
+            .flatMap(node -> node.getReplicasList().stream())
+            .anyMatch(replica -> replica.getGroup() == id && replica.getVotersCount() > 0);
   }
 
   private GroupSpec find(String name) {

@@ -4,6 +4,8 @@ import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.operations.RefusedChange.Kind;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
@@ -152,6 +154,42 @@ class ClusterOperationsTest {
     ClusterOperations three = new FakeCluster(1, 3).operations;
     assertThatThrownBy(() -> three.removeNode("n3", NOW).join())
         .hasMessageContaining("nowhere to go");
+  }
+
+  @Test
+  void aNewKeyspaceDoesNotBecomeTheDefaultOne() {
+    List<String> names = List.of("etcd100", "jobs7", "etcd3000", "events");
+    for (String name : names) {
+      operations.addGroup(new NewGroup(name, "mvcc", 0, List.of()), NOW).join();
+      assertThat(firstKeyspace()).isEqualTo("etcd100");
+    }
+    for (String name : List.of("etcd100", "jobs7", "events")) {
+      operations.removeGroup(name, true, NOW).join();
+    }
+    operations.addGroup(new NewGroup("later", "mvcc", 0, List.of()), NOW).join();
+    assertThat(firstKeyspace()).isEqualTo("etcd3000");
+  }
+
+  /** The one that clients use unless they name another. */
+  private String firstKeyspace() {
+    return cluster.state.groups().values().stream()
+        .filter(group -> group.getKind() == GroupKind.GROUP_KIND_MVCC)
+        .filter(group -> group.getId() != FakeCluster.META)
+        .findFirst()
+        .orElseThrow()
+        .getName();
+  }
+
+  @Test
+  void aNewGroupAvoidsTheIdOfOneThatAnEditedClusterFileHasFounded() {
+    cluster.strayReplicas.add(ReplicaStatus.newBuilder().setGroup(4).addVoters(9).build());
+    cluster.strayReplicas.add(ReplicaStatus.newBuilder().setGroup(5).build());
+    add("g4").join();
+    add("g5").join();
+    assertThat(cluster.state.groupNamed("g4").orElseThrow().getId()).isNotEqualTo(4);
+    assertThat(cluster.state.groupNamed("g5").orElseThrow().getId())
+        .as("a replica that only waits is founded with the others")
+        .isEqualTo(5);
   }
 
   @Test
