@@ -7,6 +7,7 @@ import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import java.util.List;
@@ -31,12 +32,13 @@ final class NodeChanges {
     Names.check(node.getName());
     NodeSpec known = state.nodes().get(node.getId());
     if (known != null && known.getState() == NodeState.NODE_STATE_REMOVED) {
-      boolean sameDisk =
-          known.getIncarnation() == node.getIncarnation() || known.getIncarnation() == 0;
+      // If the node never registered, an empty folder cannot be told from its old one.
+      boolean unknownDisk = known.getIncarnation() == 0;
+      boolean sameDisk = unknownDisk || known.getIncarnation() == node.getIncarnation();
       if (sameDisk && known.getName().equals(node.getName())) {
         throw RefusedChange.conflict(
-            "%s was removed from the cluster. With an empty folder it joins as a new node."
-                .formatted(known.getName()));
+            "%s was removed from the cluster. With an empty folder%s it joins as a new node."
+                .formatted(known.getName(), unknownDisk ? " and another name" : ""));
       }
       known = null;
     }
@@ -113,6 +115,7 @@ final class NodeChanges {
     if (draining) {
       return new Decision(change, name + " is being removed already.", 0, bytes, List.of());
     }
+    state.specs().values().forEach(group -> checkEarlierRemovals(node, group, reports));
     change.requireNoWrites(StateKeys.SPECS);
     change.put(node.toBuilder().setState(NodeState.NODE_STATE_DRAINING).build());
     String summary =
@@ -131,6 +134,29 @@ final class NodeChanges {
     change.put(node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).build());
     return new Decision(
         change, "Keep %s, which was being removed.".formatted(name), 0, 0, List.of());
+  }
+
+  /** Each replica that has yet to leave a draining node needs a target of its own. */
+  private void checkEarlierRemovals(NodeSpec node, GroupSpec group, NodeReports reports) {
+    SortedSet<Integer> hosts = NodeChoice.nodesOf(state, group.getId());
+    List<String> leaving =
+        state.nodes().values().stream()
+            .filter(other -> other.getState() == NodeState.NODE_STATE_DRAINING)
+            .filter(other -> hosts.contains(other.getId()))
+            .filter(other -> other.getId() != group.getReplicaMove().getFrom())
+            .map(NodeSpec::getName)
+            .toList();
+    List<NodeSpec> spare =
+        state.nodes().values().stream()
+            .filter(other -> NodeChoice.takesReplicas(other) && reports.answers(other.getId()))
+            .filter(other -> !hosts.contains(other.getId()))
+            .toList();
+    boolean competes = hosts.contains(node.getId()) || spare.contains(node);
+    if (competes && !leaving.isEmpty() && spare.size() <= leaving.size()) {
+      throw RefusedChange.conflict(
+          "%s is being removed, and without %s too few nodes are left for %s. Start another node first."
+              .formatted(leaving.getFirst(), node.getName(), group.getName()));
+    }
   }
 
   private void checkMajority(GroupLayout group, NodeReports reports) {

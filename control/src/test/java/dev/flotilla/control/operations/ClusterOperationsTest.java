@@ -157,6 +157,18 @@ class ClusterOperationsTest {
   }
 
   @Test
+  void aRemovalDoesNotTakeTheNodeThatAnEarlierOneNeeds() {
+    ClusterOperations four = new FakeCluster(1, 4).operations;
+    four.removeNode("n1", NOW).join();
+    for (String next : List.of("n2", "n4")) {
+      assertThatThrownBy(() -> four.removeNode(next, NOW).join())
+          .hasMessageContaining("n1 is being removed");
+    }
+    four.register(FakeCluster.node(5)).join();
+    assertThat(four.removeNode("n2", NOW).join().changed()).isTrue();
+  }
+
+  @Test
   void aNewKeyspaceDoesNotBecomeTheDefaultOne() {
     List<String> names = List.of("etcd100", "jobs7", "etcd3000", "events");
     for (String name : names) {
@@ -249,6 +261,17 @@ class ClusterOperationsTest {
     assertRefused(() -> operations.register(node), Kind.CONFLICT, "was removed");
     operations.register(node.toBuilder().setIncarnation(7).build()).join();
     assertThat(cluster.state.nodeNamed("n10")).isPresent();
+  }
+
+  @Test
+  void aRemovedNodeWhoseFolderIsUnknownIsToldToTakeAnotherName() {
+    NodeSpec node = FakeCluster.node(10);
+    NodeSpec.Builder neverSeen = node.toBuilder().clearIncarnation();
+    cluster.apply(
+        new StateChange(cluster.state)
+            .put(neverSeen.setState(NodeState.NODE_STATE_REMOVED).build()));
+    assertRefused(() -> operations.register(node), Kind.CONFLICT, "another name");
+    operations.register(node.toBuilder().setName("b10").build()).join();
   }
 
   @Test
