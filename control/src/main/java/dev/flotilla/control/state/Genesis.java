@@ -67,7 +67,14 @@ public record Genesis(
               + " with");
     }
     StateChange change = new StateChange(old);
-    wantedState(old.groups().values())
+    // At level 2 a keyspace that was added to the file serves without a record. It must stay.
+    SortedMap<Integer, GroupLayout> groups = new TreeMap<>(old.groups());
+    for (GroupLayout group : layout.toProto().getGroupsList()) {
+      if (groups.putIfAbsent(group.getId(), group) == null) {
+        change.put(group);
+      }
+    }
+    wantedState(groups.values())
         .forEach((key, record) -> {
           if (key.equals(StateKeys.LEVEL) || old.revisionOf(key) == 0) {
             change.put(key, record);

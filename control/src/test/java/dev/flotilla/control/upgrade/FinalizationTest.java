@@ -94,6 +94,19 @@ final class FinalizationTest implements StateStore {
     assertThat(steps).isEmpty();
   }
 
+  @Test
+  void aKeyspaceThatOnlyTheClusterFileNamesStaysInTheCluster() {
+    List<GroupView> groups = new ArrayList<>(LAYOUT.groups());
+    groups.add(new GroupView(102, "jobs", GroupKind.MVCC, MEMBERS));
+    Layout file = new Layout("c", LAYOUT.slots(), groups);
+
+    ClusterState raised =
+        new Genesis(file, RING, Settings.getDefaultInstance(), List.of()).upgrade(state).result();
+
+    assertThat(raised.groupNamed("jobs")).isPresent();
+    assertThat(raised.members(102)).hasSize(3);
+  }
+
   private Finalization.Result run(boolean force) {
     Map<String, NodeAnswer> answers = new TreeMap<>();
     for (GroupView.Member member : MEMBERS) {
