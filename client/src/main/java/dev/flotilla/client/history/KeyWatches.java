@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
 import java.util.LinkedHashSet;
@@ -24,6 +25,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** The watches on sharded keys of one process. It tells them when groups come and go. */
 public final class KeyWatches implements AutoCloseable {
+  /** How long a round waits for a group that has never had a slot. */
+  private static final long NEW_GROUP_NANOS = 250_000_000L;
+
   final Feeds feeds;
   final TaskLoop loop;
   private final MvccService service;
@@ -79,7 +83,8 @@ public final class KeyWatches implements AutoCloseable {
 
           @Override
           public CompletableFuture<MvccAnswer> ask(int group) {
-            return readState(group, call);
+            CompletableFuture<MvccAnswer> state = readState(group, call);
+            return neverHadSlots(group) ? orItsStart(group, state) : state;
           }
 
           @Override
@@ -92,6 +97,25 @@ public final class KeyWatches implements AutoCloseable {
             return !patient && answer instanceof KvAnswer.Failed;
           }
         });
+  }
+
+  private boolean neverHadSlots(int group) {
+    SlotTable slots = layouts.layout().slots();
+    return slots.slotCount(group) == 0 && !slots.groupEpochs().containsKey(group);
+  }
+
+  /**
+   * A group that is being founded must not hold up watches. It has had no change, so a watch may
+   * read it from its start. Its own answer is better, because its history may begin later.
+   */
+  private CompletableFuture<MvccAnswer> orItsStart(int group, CompletableFuture<MvccAnswer> state) {
+    MvccAnswer start =
+        new MvccAnswer.Read(
+            group, 0, 0, QueryResult.newBuilder().setStatus(Status.STATUS_OK).build());
+    CompletableFuture<MvccAnswer> first =
+        state.thenApply(answer -> answer instanceof KvAnswer.Failed ? start : answer);
+    loop.environment().timer().after(NEW_GROUP_NANOS, () -> first.complete(start));
+    return first;
   }
 
   EpochRound<MvccAnswer> askAllGroups() {

@@ -433,6 +433,29 @@ final class MovingSlotsTest {
   }
 
   @Test
+  void aNewWatchDoesNotWaitForAGroupThatIsNotFoundedYet() {
+    cluster.down.add(2);
+    cluster.addGroup(2);
+    pass(100);
+    List<Client> clients = List.of(new Client().connect(true), new Client().connect(false));
+    var position = direct.askAllGroups(CallOptions.DEFAULT, false).result();
+    pass(900);
+    assertThat(clients).allMatch(client -> client.last.isPresent());
+    assertThat(position.getNow(null).answers()).containsOnlyKeys(1, 2);
+    incrementAndWait("k0");
+    pass(20_000);
+
+    cluster.down.clear();
+    cluster.move("k0", 2);
+    pass(20_000);
+    incrementAndWait("k0");
+    for (Client client : clients) {
+      assertThat(client.of("k0")).containsExactly(1L, 2L);
+      assertThat(client.missed).isZero();
+    }
+  }
+
+  @Test
   void aNewWatchDeliversWhileAnotherGroupIsDown() {
     cluster.addGroup(2);
     cluster.move("k1", 2);
