@@ -48,12 +48,14 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
     ArrayNode groups = JsonBody.array();
     ArrayNode lacking = JsonBody.array();
     Map<GroupView, CompletableFuture<KvAnswer>> reads = new LinkedHashMap<>();
+    // One table for the check and the search, because a group may lose its last slot in between.
+    SlotTable slots = service.slots();
     for (GroupView group : service.groups()) {
       if (group.kind() == GroupKind.MVCC && !group.isMeta()) {
         reads.put(group, service.execute(new KvRequest.Probe(group.id()), READINESS));
-      } else if (group.slots() > 0) {
+      } else if (slots.slotCount(group.id()) > 0) {
         KvRequest get =
-            new KvRequest.Get(aKeyOf(group.id()), 0, KvRequest.Consistency.LINEARIZABLE);
+            new KvRequest.Get(aKeyOf(group.id(), slots), 0, KvRequest.Consistency.LINEARIZABLE);
         reads.put(group, service.execute(get, READINESS));
       }
     }
@@ -84,8 +86,7 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
   }
 
   /** Finds a key that the group owns, by trying "0", "1" and so on. */
-  private byte[] aKeyOf(int group) {
-    SlotTable slots = service.slots();
+  private static byte[] aKeyOf(int group, SlotTable slots) {
     int number = 0;
     while (true) {
       byte[] key = Integer.toString(number++).getBytes(StandardCharsets.US_ASCII);

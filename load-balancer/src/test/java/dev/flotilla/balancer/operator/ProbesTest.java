@@ -1,0 +1,55 @@
+package dev.flotilla.balancer.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.balancer.http.Handler;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A service whose group 2 has slots in the list of groups, and none in the table read next. */
+final class ProbesTest implements KvService {
+  private final List<KvRequest> requests = new ArrayList<>();
+
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void readinessIsAnsweredWhileAGroupLosesItsLastSlot() {
+    Probes probes = new Probes(this, new AccessControl(AccessSource.OPEN, null), null);
+
+    ((Handler.Blocking) probes.routes().getLast().handler()).handle(null);
+
+    assertThat(requests).hasSize(1);
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    requests.add(request);
+    return CompletableFuture.completedFuture(new KvAnswer.Written(1, 1, 0, false));
+  }
+
+  @Override
+  public Layout layout() {
+    return new Layout("c", SlotTable.ofOwners(Collections.nCopies(Slots.COUNT, 1), 2), groups());
+  }
+
+  @Override
+  public List<GroupView> groups() {
+    return List.of(
+        new GroupView(1, "g1", GroupKind.KV, null, 0, Slots.COUNT - 1, List.of()),
+        new GroupView(2, "g2", GroupKind.KV, null, 0, 1, List.of()));
+  }
+}
