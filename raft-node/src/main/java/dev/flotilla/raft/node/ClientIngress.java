@@ -29,8 +29,11 @@ final class ClientIngress {
   /** Caps client timeouts, because a request occupies memory until it times out. */
   static final long MAX_TIMEOUT_MILLIS = 600_000;
 
-  /** The control plane sends whole records, which are larger than the commands that made them. */
-  private static final int OWN_EXTRA_BYTES = 1 << 20;
+  /**
+   * The control plane sends whole records, which are larger than the commands that made them. Their
+   * values may have up to 4 MiB, because the limit may have been lowered since they were written.
+   */
+  private static final int OWN_EXTRA_BYTES = 5 << 20;
 
   /** What a hosted group accepts. */
   record Group(int maxCommandBytes, InflightLimit.Share inflight) {}

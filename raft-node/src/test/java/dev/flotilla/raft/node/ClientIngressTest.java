@@ -16,6 +16,30 @@ import org.junit.jupiter.api.Test;
 final class ClientIngressTest {
 
   @Test
+  void theLargestValueMovesAfterTheLimitWasLowered() {
+    EventQueue queue = new EventQueue(1_000);
+    InflightLimit.Share inflight = new InflightLimit(10, 64 << 20).newShare();
+    ClientIngress ingress =
+        new ClientIngress(
+            NodeOptions.Limits.DEFAULT,
+            Map.of(1, new ClientIngress.Group(1 << 10, inflight)),
+            new SystemClock(),
+            queue,
+            new NodeMetrics(1));
+    ByteString page = ByteString.copyFrom(new byte[(4 << 20) + (64 << 10)]);
+    RequestBatch batch =
+        RequestBatch.newBuilder()
+            .addRequests(Request.newBuilder().setGroup(1).setCommand(page))
+            .build();
+    ingress.submit(new RecordingClient(), batch, /* own= */ false);
+    ingress.submit(new RecordingClient(), batch, /* own= */ true);
+
+    EventQueue.Delivery delivery = new EventQueue.Delivery();
+    queue.drainInto(delivery);
+    assertThat(delivery.calls).hasSize(1);
+  }
+
+  @Test
   void noClientKeepsARequestForWeeks() {
     SystemClock clock = new SystemClock();
     EventQueue queue = new EventQueue(1_000);
