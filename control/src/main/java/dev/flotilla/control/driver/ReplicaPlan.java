@@ -101,7 +101,10 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   }
 
   private static boolean isRemovalCommitted(@Nullable GroupLayout group, ReplicaStatus replica) {
+    // Members at index 0 are the cluster file's. No leader has committed them, and the migration
+    // from format 1 may have founded the group on other nodes.
     return group != null
+        && (group.getMembers().getIndex() > 0 || replica.getMembersCount() == 0)
         && !isOlder(group.getMembers(), replica.getMembershipTerm(), replica.getMembershipIndex());
   }
 

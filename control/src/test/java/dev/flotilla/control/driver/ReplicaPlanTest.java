@@ -111,6 +111,18 @@ final class ReplicaPlanTest {
   }
 
   @Test
+  void theFirstMembersOfTheFileDeleteNoFounder() {
+    // The migration from format 1 founds a group on other nodes than the file names.
+    ClusterState fromFile = state(spec(GroupState.GROUP_STATE_ACTIVE), 0, 0, 1, 3);
+    NodeStatus.Builder node = NodeStatus.newBuilder().setNode(NODE);
+    ReplicaStatus.Builder replica =
+        node.addReplicasBuilder().setGroup(GROUP).setIncarnation(REPLICA);
+    replica.addMembersBuilder().setNode(1).setVoter(true);
+    replica.addMembersBuilder().setNode(NODE).setVoter(true);
+    assertThat(ReplicaPlan.of(fromFile, node.build(), Set.of(GROUP), Set.of()).delete()).isEmpty();
+  }
+
+  @Test
   void aRemovedGroupIsDeletedWhetherItIsOpenOrNot() {
     ClusterState removed = state(spec(GroupState.GROUP_STATE_REMOVED), 3, 20, 1, NODE);
     ReplicaPlan.Delete any = new ReplicaPlan.Delete(GROUP, 0);
