@@ -135,7 +135,7 @@ public final class CommandTree {
       case "watch-cluster" -> withHelp(method(ClusterCommands.class, "watch"));
       case "bench" ->
           checkoutProgram(
-              name, "Measures a running cluster, or kills leaders to see what it loses.");
+              name, "Measures a running cluster.");
       case "simulate" ->
           checkoutProgram(name, "Tests whole clusters on simulated time, disks and network.");
       default -> throw new IllegalArgumentException(name);
