@@ -256,7 +256,8 @@ final class ClientRuntime implements AutoCloseable {
     checkMayBlock();
     Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
     for (GroupView group : router.groups()) {
-      if (!group.isMeta()) {
+      // No request needs a group that is still being founded, or has given all its slots away.
+      if (!group.isMeta() && (group.kind() == GroupKind.MVCC || group.slots() > 0)) {
         failed.put(
             group.name(),
             execute(new KvRequest.Probe(group.id()), options)

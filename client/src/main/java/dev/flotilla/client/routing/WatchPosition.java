@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing;
 
+import java.util.stream.Stream;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -12,16 +13,19 @@ import java.util.stream.Collectors;
  * form is {@code 1:204,2:77}.
  */
 public record WatchPosition(SortedMap<Integer, Long> entries) {
-  private static final Pattern TEXT =
-      Pattern.compile("[0-9]{1,9}:[0-9]{1,18}(,[0-9]{1,9}:[0-9]{1,18}){0,4095}");
+  private static final int MAX_GROUPS = 4_096;
+
+  /** Matched entry by entry: a repeated group in a pattern takes stack for each repetition. */
+  private static final Pattern ENTRY = Pattern.compile("[0-9]{1,9}:[0-9]{1,18}");
 
   /** Empty when the text is not a valid position. */
   public static Optional<WatchPosition> parse(String text) {
-    if (!TEXT.matcher(text).matches()) {
+    String[] parts = text.split(",", MAX_GROUPS);
+    if (!Stream.of(parts).allMatch(ENTRY.asMatchPredicate())) {
       return Optional.empty();
     }
     SortedMap<Integer, Long> entries = new TreeMap<>();
-    for (String part : text.split(",")) {
+    for (String part : parts) {
       int colon = part.indexOf(':');
       entries.put(
           Integer.parseInt(part.substring(0, colon)), Long.parseLong(part.substring(colon + 1)));

@@ -133,9 +133,7 @@ public final class CommandTree {
       case "get", "set", "delete", "cas", "incr" -> withHelp(method(KeyCommands.class, name));
       case "status", "health", "verify" -> withHelp(method(ClusterCommands.class, name));
       case "watch-cluster" -> withHelp(method(ClusterCommands.class, "watch"));
-      case "bench" ->
-          checkoutProgram(
-              name, "Measures a running cluster.");
+      case "bench" -> checkoutProgram(name, "Measures a running cluster.");
       case "simulate" ->
           checkoutProgram(name, "Tests whole clusters on simulated time, disks and network.");
       default -> throw new IllegalArgumentException(name);

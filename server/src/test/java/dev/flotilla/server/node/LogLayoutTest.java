@@ -20,7 +20,7 @@ class LogLayoutTest {
         .asString()
         .matches(
             "\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{3}\\S+ INFO  \\[main]"
-                + " d.f.l.node.LogLayoutTest - a 7 b");
+                + " d.f.s.node.LogLayoutTest - a 7 b");
   }
 
   @Test
