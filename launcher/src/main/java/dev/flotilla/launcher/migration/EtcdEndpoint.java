@@ -114,6 +114,8 @@ final class EtcdEndpoint implements AutoCloseable {
         return answer;
       } catch (StatusException e) {
         boolean loginExpired = password != null && token != null && isLoginExpired(e.getStatus());
+        // A wrong address fails at once, but a server that is electing a leader is worth the wait.
+        hasAnswered |= String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver:");
         if (!hasAnswered
             || !(loginExpired || isTemporary(e.getStatus()))
             || System.nanoTime() - began > MAX_OUTAGE.toNanos()) {
