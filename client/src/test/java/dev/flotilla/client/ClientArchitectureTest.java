@@ -1,6 +1,7 @@
 package dev.flotilla.client;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -154,5 +155,10 @@ final class ClientArchitectureTest {
         .dependOnClassesThat()
         .haveNameMatching("java\\.util\\.(Random|Timer)|java\\.security\\.SecureRandom")
         .check(CLASSES);
+  }
+
+  @Test
+  void packagesHaveNoCycles() {
+    slices().matching("dev.flotilla.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 }

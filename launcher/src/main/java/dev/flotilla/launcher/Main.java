@@ -1,5 +1,6 @@
 package dev.flotilla.launcher;
 
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.server.node.CompilerPriority;
 import dev.flotilla.launcher.terminal.CheckedOutput;

@@ -1,4 +1,4 @@
-/** The {@code flotilla} command: its entry point, its exit codes and its errors. */
+/** The entry point of the {@code flotilla} command. */
 @NullMarked
 package dev.flotilla.launcher;
 

@@ -3,6 +3,7 @@ package dev.flotilla.launcher;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.CheckedOutput;
 import java.io.IOException;
 import java.io.OutputStream;

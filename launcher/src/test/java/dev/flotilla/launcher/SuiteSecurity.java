@@ -2,6 +2,7 @@ package dev.flotilla.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.launcher.certs.CertificateFolder;

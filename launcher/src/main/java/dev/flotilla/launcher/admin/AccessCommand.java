@@ -2,8 +2,8 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import java.time.Duration;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.server.json.Json;

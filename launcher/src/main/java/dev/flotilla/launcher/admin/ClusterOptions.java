@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.options.ClusterOption;

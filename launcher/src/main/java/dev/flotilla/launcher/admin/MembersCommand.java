@@ -4,7 +4,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.Diagnosis;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Table;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.HttpApi;

@@ -2,8 +2,8 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.upgrade.UpgradeReport;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.ClusterUpgrade;
 import dev.flotilla.launcher.cluster.DataDirectory;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.certs;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.ClusterDocument;

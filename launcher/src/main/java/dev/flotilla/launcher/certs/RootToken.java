@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.certs;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.server.config.ClusterConfig;

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.chaos;
 
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.FlotillaProcess;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;

@@ -7,7 +7,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.cluster.NodeAnswer;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;

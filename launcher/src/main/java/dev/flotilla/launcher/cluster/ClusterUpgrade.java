@@ -7,7 +7,7 @@ import dev.flotilla.control.state.Genesis;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.control.upgrade.Finalization;
 import dev.flotilla.control.upgrade.UpgradeReport;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.FileLayout;

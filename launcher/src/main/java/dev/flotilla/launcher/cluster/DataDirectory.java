@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;

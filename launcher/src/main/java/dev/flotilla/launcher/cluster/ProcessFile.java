@@ -2,7 +2,7 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.text.TextFile;
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
 import java.io.IOException;

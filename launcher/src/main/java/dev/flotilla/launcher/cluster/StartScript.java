@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.FileTree;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.commands;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;

@@ -2,8 +2,8 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.text.TextLines;
 import java.util.Optional;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;

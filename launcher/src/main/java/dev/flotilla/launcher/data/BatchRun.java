@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.discovery.BalancerSource;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;

@@ -12,7 +12,7 @@ import java.io.IOException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

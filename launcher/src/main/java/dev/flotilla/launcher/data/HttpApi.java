@@ -2,8 +2,8 @@ package dev.flotilla.launcher.data;
 
 import tools.jackson.core.exc.UnexpectedEndOfInputException;
 import tools.jackson.core.exc.StreamReadException;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,8 +2,8 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.launcher.migration.EtcdImport;
 import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.Terminal;

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.data;
 import java.util.OptionalInt;
 import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;

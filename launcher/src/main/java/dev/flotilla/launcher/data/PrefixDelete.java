@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.routing.RangeDelete;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import tools.jackson.databind.JsonNode;
 
 /** Deletes the keys with a prefix, one request per step, so that no request meets the timeout. */

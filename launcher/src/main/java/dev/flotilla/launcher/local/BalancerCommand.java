@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;

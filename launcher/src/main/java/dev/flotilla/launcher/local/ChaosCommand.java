@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.balancer.operator.LocalNodes;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;

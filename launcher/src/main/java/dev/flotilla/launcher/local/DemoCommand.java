@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.server.json.Json;

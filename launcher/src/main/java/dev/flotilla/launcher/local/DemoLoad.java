@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.data.HttpApi;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import dev.flotilla.launcher.topology.TopologyApi;
 import dev.flotilla.balancer.operator.LocalNodes.Action;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.admin.ClusterTable;
 import dev.flotilla.launcher.admin.StateComparison;
 import dev.flotilla.launcher.chaos.LocalCluster;

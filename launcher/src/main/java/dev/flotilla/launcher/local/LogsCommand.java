@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.terminal.StopSignals;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.launcher.logs.LogLine;

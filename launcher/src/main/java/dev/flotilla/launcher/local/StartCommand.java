@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.Poller;

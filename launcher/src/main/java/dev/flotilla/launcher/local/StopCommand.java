@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.options.ClusterOption;

@@ -77,7 +77,7 @@ public final class UpOptions {
   /**
    * Overrides from {@code --set} and the environment.
    *
-   * @throws dev.flotilla.launcher.CommandFailure when an argument is not KEY=VALUE
+   * @throws dev.flotilla.launcher.exit.CommandFailure when an argument is not KEY=VALUE
    */
   Overrides overrides() {
     return set.overrides();
@@ -93,7 +93,7 @@ public final class UpOptions {
   }
 
   /**
-   * @throws dev.flotilla.launcher.CommandFailure when a number is out of range
+   * @throws dev.flotilla.launcher.exit.CommandFailure when a number is out of range
    */
   LocalLayout layout() {
     Integer all = nodes;

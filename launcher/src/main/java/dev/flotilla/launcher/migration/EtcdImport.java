@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.migration;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.options;
 
 import java.util.Map;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.options;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;

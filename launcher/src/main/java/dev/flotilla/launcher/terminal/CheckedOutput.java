@@ -3,7 +3,7 @@ package dev.flotilla.launcher.terminal;
 import java.util.Objects;
 import java.nio.channels.Pipe;
 import java.nio.ByteBuffer;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

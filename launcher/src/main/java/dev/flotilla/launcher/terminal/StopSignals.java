@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.terminal;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

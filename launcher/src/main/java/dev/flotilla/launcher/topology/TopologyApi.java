@@ -4,7 +4,7 @@ import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.server.json.Json;
 import java.net.URLEncoder;

@@ -10,7 +10,7 @@ import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.NodeAnswer;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.proto.admin.v1.MemberStatus;

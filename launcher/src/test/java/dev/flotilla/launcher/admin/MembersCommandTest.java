@@ -2,7 +2,7 @@ package dev.flotilla.launcher.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;

@@ -10,7 +10,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Readiness;
 import dev.flotilla.launcher.commands.CommandRun;

@@ -17,7 +17,7 @@ import dev.flotilla.client.Lease;
 import dev.flotilla.client.Lock;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Watch;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
 import java.net.URI;
 import java.net.http.HttpClient;

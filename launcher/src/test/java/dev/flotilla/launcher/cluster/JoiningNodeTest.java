@@ -3,8 +3,8 @@ package dev.flotilla.launcher.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;

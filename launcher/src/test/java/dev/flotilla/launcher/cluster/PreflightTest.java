@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.ProcessFile.BalancerEntry;
 import dev.flotilla.launcher.cluster.ProcessFile.NodeEntry;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.commands;
 
 import dev.flotilla.server.ServerException;
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

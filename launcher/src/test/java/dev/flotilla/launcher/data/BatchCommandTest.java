@@ -3,7 +3,7 @@ package dev.flotilla.launcher.data;
 import java.nio.charset.Charset;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
 import java.io.BufferedReader;
 import java.nio.file.Files;

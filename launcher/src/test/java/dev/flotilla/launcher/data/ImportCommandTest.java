@@ -8,7 +8,7 @@ import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.KeyspaceEntry;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.StoredKey;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.client.SmallCluster;
 import dev.flotilla.launcher.commands.CommandRun;
 import java.io.IOException;

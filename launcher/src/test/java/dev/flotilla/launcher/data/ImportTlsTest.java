@@ -7,7 +7,7 @@ import dev.flotilla.proto.etcd.v3.MigrationGrpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
 import java.util.ArrayList;
 import java.util.List;

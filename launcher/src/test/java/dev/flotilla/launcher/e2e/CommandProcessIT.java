@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Lock;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.client.SmallCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

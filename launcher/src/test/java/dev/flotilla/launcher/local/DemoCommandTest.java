@@ -2,7 +2,7 @@ package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.CommandFailure;
+import dev.flotilla.launcher.exit.CommandFailure;
 import org.junit.jupiter.api.Test;
 
 class DemoCommandTest {

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;

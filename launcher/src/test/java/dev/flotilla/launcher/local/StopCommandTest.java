@@ -2,7 +2,7 @@ package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.commands.CommandRun;

@@ -3,8 +3,8 @@ package dev.flotilla.launcher.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.commands.CommandRun;

@@ -9,7 +9,7 @@ import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.KeyspaceEntry;
 import dev.flotilla.client.Lease;
 import dev.flotilla.client.lock.LockKeys;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.client.SmallCluster;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;

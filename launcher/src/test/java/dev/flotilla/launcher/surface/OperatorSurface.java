@@ -4,7 +4,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
-import dev.flotilla.server.config.external.PeersDocument;
+import dev.flotilla.server.config.PeersDocument;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;

@@ -2,8 +2,8 @@ package dev.flotilla.launcher.topology;
 
 import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.Overview;
-import dev.flotilla.launcher.CommandFailure;
-import dev.flotilla.launcher.ExitCode;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.terminal.Terminal;

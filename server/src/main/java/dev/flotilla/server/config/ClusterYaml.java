@@ -4,7 +4,6 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.text.TextFile;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.server.config.external.PeersDocument;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;

@@ -67,14 +67,6 @@ public final class SlotOwnership {
     return activations;
   }
 
-  /** The group that serves the slot now; 0 = none. */
-  public int serverOf(int slot) {
-    return groups.keySet().stream()
-        .filter(group -> at(group, Long.MAX_VALUE).slots().get(slot))
-        .findFirst()
-        .orElse(0);
-  }
-
   Served at(int group, long index) {
     return group(group).at(index);
   }

@@ -1,4 +1,4 @@
-package dev.flotilla.launcher;
+package dev.flotilla.launcher.exit;
 
 import dev.flotilla.server.ServerException;
 import org.jspecify.annotations.Nullable;

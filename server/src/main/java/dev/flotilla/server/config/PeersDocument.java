@@ -1,12 +1,6 @@
-package dev.flotilla.server.config.external;
+package dev.flotilla.server.config;
 
-import dev.flotilla.server.config.InvalidSetting;
-import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
-import dev.flotilla.server.config.ClusterDocument;
-import dev.flotilla.server.config.HostPort;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Setting;
 import dev.flotilla.server.config.Tuning.Limits;
 import dev.flotilla.server.config.Tuning.Reads;
 import dev.flotilla.server.config.Tuning.Timings;

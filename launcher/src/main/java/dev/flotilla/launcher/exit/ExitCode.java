@@ -1,4 +1,4 @@
-package dev.flotilla.launcher;
+package dev.flotilla.launcher.exit;
 
 /** Exit codes of the command. Scripts rely on these numbers. */
 public final class ExitCode {
