@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.raft.env.Disk;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@value #NAME} in a node's folder: the last state of the cluster that the node has seen,
- * without running moves. With it the node opens its groups and finds {@code meta} whatever the
+ * without undecided moves. With it the node opens its groups and finds {@code meta} whatever the
  * cluster file says. It is a copy: a node without it learns the state from the other nodes.
  *
  * <p>Format: CRC32C of the rest (4 bytes), then the keys of {@code meta} as a {@code
@@ -60,10 +61,21 @@ public final class LayoutFile {
     }
   }
 
-  /** The state that the file would hold. */
+  /**
+   * The state that the file would hold. The steps of a decided move may be repeated at any time. An
+   * undecided one is left out: a {@code meta} that is restored from the file would abort it,
+   * although the lost one may have committed it.
+   */
   static SortedMap<String, MetaCopy.Entry> entriesOf(ClusterState state) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.copy().entries());
-    entries.keySet().removeIf(key -> key.startsWith(StateKeys.MOVES));
+    state
+        .moves()
+        .forEach((source, move) -> {
+          if (move.getPhase() != MovePhase.MOVE_PHASE_COMMITTED
+              && move.getPhase() != MovePhase.MOVE_PHASE_ABORTED) {
+            entries.remove(StateKeys.MOVES + source);
+          }
+        });
     return entries;
   }
 

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * own.
  *
  * <p>A state is on the disk before the node acts on it, so that a restart finds every group that
- * the node has opened. Only a change of the slot table is written later, because slots are paused
- * while it spreads, and the groups themselves know which slots they own.
+ * the node has opened. Only a change of the slot table or of a move is written later, because slots
+ * are paused while it spreads, and the groups themselves know which slots they own.
  */
 public final class LayoutFollower implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutFollower.class);
@@ -129,9 +129,12 @@ public final class LayoutFollower implements AutoCloseable {
   private void adopt(ClusterState state, Consumer<ClusterState> listener) {
     hasHeard = true;
     SortedMap<String, MetaCopy.Entry> entries = LayoutFile.entriesOf(state);
-    boolean same = state().filter(last -> LayoutFile.entriesOf(last).equals(entries)).isPresent();
+    boolean same =
+        state()
+            .filter(last -> withoutMoves(last.copy().entries()).equals(withoutMoves(entries)))
+            .isPresent();
     known = new Known(Optional.of(state), same ? current() : CurrentLayout.of(file, state));
-    if (!withoutTable(entries).equals(withoutTable(written))) {
+    if (!withoutTableAndMoves(entries).equals(withoutTableAndMoves(written))) {
       write();
     } else if (!entries.equals(written)) {
       writeLater();
@@ -148,10 +151,17 @@ public final class LayoutFollower implements AutoCloseable {
     }
   }
 
-  private static SortedMap<String, MetaCopy.Entry> withoutTable(
+  private static SortedMap<String, MetaCopy.Entry> withoutTableAndMoves(
+      SortedMap<String, MetaCopy.Entry> entries) {
+    SortedMap<String, MetaCopy.Entry> rest = withoutMoves(entries);
+    rest.remove(StateKeys.SLOTS);
+    return rest;
+  }
+
+  private static SortedMap<String, MetaCopy.Entry> withoutMoves(
       SortedMap<String, MetaCopy.Entry> entries) {
     SortedMap<String, MetaCopy.Entry> rest = new TreeMap<>(entries);
-    rest.remove(StateKeys.SLOTS);
+    rest.keySet().removeIf(key -> key.startsWith(StateKeys.MOVES));
     return rest;
   }
 

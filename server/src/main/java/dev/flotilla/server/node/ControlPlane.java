@@ -4,12 +4,10 @@ import dev.flotilla.control.move.MoveSettings;
 import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.GroupCalls;
 import java.util.function.UnaryOperator;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.meta.MetaStore;
-import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
@@ -30,14 +28,12 @@ import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.control.v1.NodeSpec;
-import dev.flotilla.proto.mvcc.v1.Command;
-import dev.flotilla.proto.mvcc.v1.CommandResult;
-import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.server.layout.LayoutFollower;
+import dev.flotilla.server.layout.MetaFounding;
 import dev.flotilla.server.upgrade.NodeFolder;
 import java.security.SecureRandom;
 import java.util.List;
@@ -240,32 +236,16 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   /** If {@code meta} has lost its data, the node's last state is nearer the truth than the file. */
   @Override
   public CompletableFuture<?> found() {
-    MetaTransaction first =
-        known.state().map(ControlPlane::restore).orElseGet(() -> FileLayout.genesis(file).found());
-    return node.propose(
-            metaId(), Command.newBuilder().setTxn(first.toProto()).build().toByteArray())
-        .thenAccept(ControlPlane::checkFounded);
-  }
-
-  private static MetaTransaction restore(ClusterState state) {
-    MetaTransaction transaction = new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
-    state.copy().entries().forEach((key, entry) -> transaction.put(key, entry.value()));
-    return transaction;
-  }
-
-  private static void checkFounded(byte[] answer) {
-    CommandResult result;
-    try {
-      result = CommandResult.parseFrom(answer);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the answer of meta cannot be read", e);
-    }
-    if (result.getStatus() != Status.STATUS_OK) {
-      throw new IllegalStateException("the layout was refused: " + result.getMessage());
-    }
-    if (result.getTxn().getSucceeded()) {
-      LOG.info("event=layout-written");
-    }
+    MetaFounding founding = new MetaFounding(command -> node.propose(metaId(), command));
+    return known
+        .state()
+        .map(founding::restore)
+        .orElseGet(() -> founding.found(FileLayout.genesis(file)))
+        .thenAccept(written -> {
+          if (written) {
+            LOG.info("event=layout-written");
+          }
+        });
   }
 
   @Override

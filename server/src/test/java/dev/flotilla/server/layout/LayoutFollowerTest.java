@@ -7,6 +7,8 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
@@ -70,6 +72,28 @@ final class LayoutFollowerTest {
       await().until(() -> !told.isEmpty());
     }
     assertThat(told).containsExactly(second.revision());
+  }
+
+  @Test
+  void theFileKeepsDecidedMovesOnly() throws IOException {
+    Move committed = move(1, MovePhase.MOVE_PHASE_COMMITTED);
+    Move aborted = move(2, MovePhase.MOVE_PHASE_ABORTED);
+    Move copying = move(3, MovePhase.MOVE_PHASE_COPYING);
+    LayoutFile.write(new NioDisk(folder), first);
+    try (LayoutFollower follower = follower()) {
+      follower
+          .follow(store, state -> told.add(state.revision()))
+          .accept(new StateChange(first).put(committed).put(aborted).put(copying).result().copy());
+      await().until(() -> !told.isEmpty());
+    }
+    await()
+        .untilAsserted(() ->
+            assertThat(LayoutFile.read(folder).orElseThrow().moves().values())
+                .containsExactly(committed, aborted));
+  }
+
+  private static Move move(int source, MovePhase phase) {
+    return Move.newBuilder().setId(source).setSource(source).setPhase(phase).build();
   }
 
   @Test
