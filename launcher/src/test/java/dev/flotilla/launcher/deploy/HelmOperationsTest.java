@@ -68,6 +68,12 @@ class HelmOperationsTest {
   }
 
   @Test
+  void automaticCompactionCanBeSet() throws IOException {
+    ClusterConfig config = cluster(render("limits: {history-revisions: 2000000}"));
+    assertThat(config.tuning().limits().historyRevisions()).isEqualTo(2_000_000);
+  }
+
+  @Test
   void oneBudgetCoversEveryNode() throws IOException {
     Manifests manifests = render(POOL.formatted(2));
     assertThat(manifests.ofKind("PodDisruptionBudget"))
