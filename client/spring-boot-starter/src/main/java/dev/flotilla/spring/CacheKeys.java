@@ -142,7 +142,9 @@ final class CacheKeys {
       Field[] fields = type.getDeclaredFields();
       Arrays.sort(fields, Comparator.comparing(Field::getName));
       for (Field field : fields) {
-        if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) != 0) {
+        // Classes of the JDK, such as Date, keep their value in transient fields.
+        if (Modifier.isStatic(field.getModifiers())
+            || (Modifier.isTransient(field.getModifiers()) && !isOfJdk(type))) {
           continue;
         }
         // The enclosing instance of an inner class is not a part of its value.

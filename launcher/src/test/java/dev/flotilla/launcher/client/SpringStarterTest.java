@@ -12,6 +12,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.spring.FlotillaAutoConfiguration;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -191,6 +192,22 @@ final class SpringStarterTest {
   void anArgumentWithoutAValueIsNeverAHit() {
     assertThat(cache("identity").get(new SimpleKey(new Object(), 1), () -> "a")).isEqualTo("a");
     assertThat(cache("identity").get(new SimpleKey(new Object(), 1), () -> "b")).isEqualTo("b");
+  }
+
+  /** All its state is in transient fields of the JDK. */
+  @SuppressWarnings("JavaUtilDate")
+  private static final class Day extends Date {
+    private static final long serialVersionUID = 1;
+
+    Day(long millis) {
+      super(millis);
+    }
+  }
+
+  @Test
+  void aKeyWhoseStateIsOutOfSightIsNeverAHit() {
+    assertThat(cache("hidden").get(new Day(1), () -> "a")).isEqualTo("a");
+    assertThat(cache("hidden").get(new Day(2), () -> "b")).isEqualTo("b");
   }
 
   @Test
