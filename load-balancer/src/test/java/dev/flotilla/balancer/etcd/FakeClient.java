@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,9 @@ class FakeClient<A> extends ServerCallStreamObserver<A> {
 
   /** Whether the call was ended by either side. */
   boolean over;
+
+  /** The error with which the server ended the call. */
+  Status status = Status.OK;
 
   private boolean ready = true;
   private boolean cancelled;
@@ -43,6 +47,7 @@ class FakeClient<A> extends ServerCallStreamObserver<A> {
 
   @Override
   public void onError(Throwable error) {
+    status = Status.fromThrowable(error);
     over = true;
   }
 

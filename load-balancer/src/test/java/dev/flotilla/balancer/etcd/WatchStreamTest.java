@@ -22,10 +22,13 @@ import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.etcd.v3.WatchResponse;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.grpc.Context;
+import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class WatchStreamTest {
   private static final int MEGABYTE = 1 << 20;
@@ -180,8 +183,10 @@ final class WatchStreamTest {
     assertThat(client.over).as("after silence for good").isTrue();
   }
 
-  @Test
-  void aStreamEndsWhenItsSessionExpires() {
+  /** etcd's clients resume after UNAVAILABLE, and give up all watches after any other status. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStreamEndsWhenItsSessionExpiresSoThatItsClientResumes(boolean busy) {
     AtomicBoolean valid = new AtomicBoolean(true);
     Gate gate = TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
     Principal principal = new Principal("ann", Set.of(), KEY, valid::get);
@@ -191,8 +196,14 @@ final class WatchStreamTest {
     assertThat(client.over).isFalse();
 
     valid.set(false);
+    if (busy) {
+      put(1);
+      world.pass(500_000_000L);
+      assertThat(client.over).as("before the next check of all streams").isTrue();
+    }
     world.pass(1_000_000_000L);
 
-    assertThat(client.over).isTrue();
+    assertThat(client.status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(client.received).allMatch(response -> response.getEventsCount() == 0);
   }
 }
