@@ -46,10 +46,14 @@ record Release(Path root) {
                 "git", "-C", THIS.root.toString(), "archive", "-o", tar.toString(), commit),
             COMMAND_TIMEOUT);
     assumeTrue(archive.exitCode() == 0, "this clone lacks " + commit + ": " + archive.output());
-    // The start script builds what it lacks.
-    ProcessBuilder build =
-        new ProcessBuilder("sh", "-c", "tar xf sources.tar && ./flotilla --version && touch BUILT")
-            .directory(release.root.toFile());
+    // The start script builds what it lacks. Lint would take minutes, and changes no class.
+    String script =
+        """
+        tar xf sources.tar &&
+        sed -i -e /-Xplugin:ErrorProne/d -e 's/-Xlint:all[^<]*/-J-XX:TieredStopAtLevel=1/' pom.xml &&
+        ./flotilla --version && touch BUILT
+        """;
+    ProcessBuilder build = new ProcessBuilder("sh", "-c", script).directory(release.root.toFile());
     build.environment().put("JAVA_HOME", System.getProperty("java.home"));
     build.environment().put("FLOTILLA_START_CACHE", "off");
     build.environment().put("MAVEN_OPTS", "-Dmaven.test.skip -Dspotless.check.skip");
