@@ -210,7 +210,7 @@ final class ClusterJoin {
             .min()
             .orElse(0);
     // A former leader's "time since leader contact" includes the time it was leader.
-    return Math.max(last == null ? 0 : before.atMillis(), atMillis - leaderlessMillis);
+    return Math.max(before.atMillis(), atMillis - leaderlessMillis);
   }
 
   private static long leaderlessMillis(Member member) {

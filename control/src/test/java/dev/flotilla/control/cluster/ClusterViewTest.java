@@ -102,6 +102,15 @@ final class ClusterViewTest {
   }
 
   @Test
+  void aNewGroupOnOldNodesIsWithoutALeaderOnlySinceItAppeared() {
+    NodeStatus.Builder node = NodeStatus.newBuilder().setNode(1).setUptimeMillis(50_000);
+    answers.put("a:1", new NodeAnswer.Answered(node.build()));
+    ClusterView before = ClusterView.of(ClusterView.EMPTY, 60_000, List.of(), answers);
+    ClusterView now = ClusterView.of(before, 60_500, List.of(G1), answers);
+    assertThat(now.groups().getFirst().sinceMillis()).isEqualTo(60_000);
+  }
+
+  @Test
   void ofTwoThatSayTheyLeadTheNewerTermIsBelieved() {
     answers(1, replica(Role.ROLE_LEADER, 4, 100));
     answers(2, replica(Role.ROLE_LEADER, 5, 101));
