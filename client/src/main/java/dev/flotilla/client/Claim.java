@@ -1,12 +1,12 @@
 package dev.flotilla.client;
 
-import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.lock.Contender;
 import dev.flotilla.client.lock.Contender.Step;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

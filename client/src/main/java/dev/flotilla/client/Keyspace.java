@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;

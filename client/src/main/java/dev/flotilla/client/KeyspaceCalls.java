@@ -1,12 +1,11 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.client.history.HistoryReader.Cursor;
-import dev.flotilla.client.history.HistoryReader;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.HistoryReader;
+import dev.flotilla.client.history.HistoryReader.Cursor;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
@@ -20,6 +19,7 @@ import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangePages;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
@@ -9,6 +8,7 @@ import dev.flotilla.proto.mvcc.v1.RenewLeases;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Ties keys of a {@link Keyspace} to the lifetime of this process. The cluster deletes them when

@@ -1,6 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.concurrent.TimeUnit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
@@ -10,6 +9,7 @@ import dev.flotilla.client.routing.ScanCursor;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**

@@ -1,13 +1,13 @@
 package dev.flotilla.client;
 
-import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.mvcc.v1.Event;
-import java.util.Optional;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;

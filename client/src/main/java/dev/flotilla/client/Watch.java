@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.history.HistoryReader.Cursor;
 import dev.flotilla.client.history.HistoryReader;
+import dev.flotilla.client.history.HistoryReader.Cursor;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.Event.EventType;
 import dev.flotilla.proto.mvcc.v1.KeyValue;

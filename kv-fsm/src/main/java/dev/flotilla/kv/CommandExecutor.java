@@ -1,9 +1,8 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.state.ExecutedCommand;
-import dev.flotilla.proto.kv.v1.Format1Commands;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Add;
@@ -12,6 +11,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Status;

@@ -1,8 +1,8 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.state.RecordKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.List;
 import dev.flotilla.proto.kv.v1.QueryResult;

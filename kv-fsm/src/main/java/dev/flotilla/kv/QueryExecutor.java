@@ -1,6 +1,5 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.proto.mvcc.v1.StoreState;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
@@ -10,6 +9,7 @@ import dev.flotilla.proto.kv.v1.List;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.slot.Slots;
 import java.util.function.Supplier;
 

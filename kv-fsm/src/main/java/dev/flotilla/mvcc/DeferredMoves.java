@@ -1,11 +1,11 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.kv.state.RecordReader;
-import java.util.Objects;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
-import java.util.List;
+import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 
 /**
  * Values that were deleted but not yet moved to the history. Moving all values of a large delete at

@@ -1,17 +1,17 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.range.RangeOrder;
-import java.util.TreeMap;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangeOrder;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import java.util.ArrayDeque;
+import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Comparator;
-import dev.flotilla.range.KeyInterval;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the keys of a range without reading them all again. An answer must name the count of the

@@ -1,7 +1,5 @@
 package dev.flotilla.mvcc;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Objects;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
@@ -10,8 +8,10 @@ import dev.flotilla.proto.mvcc.v1.LeaseInfo;
 import dev.flotilla.proto.mvcc.v1.LeasePage;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.proto.mvcc.v1.GrantLease;
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
@@ -10,6 +9,7 @@ import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.Status;
 import java.io.IOException;
 

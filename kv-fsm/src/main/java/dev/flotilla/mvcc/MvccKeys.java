@@ -1,10 +1,10 @@
 package dev.flotilla.mvcc;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordKeys;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes engine keys; see the package documentation for the layout. */
 final class MvccKeys {

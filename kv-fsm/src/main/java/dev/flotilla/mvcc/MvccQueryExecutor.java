@@ -1,7 +1,7 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.kv.engine.KvEngine;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.ListLeases;
 import dev.flotilla.proto.mvcc.v1.Query;

@@ -1,6 +1,5 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
@@ -8,6 +7,7 @@ import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Configure;
+import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.proto.mvcc.v1.Tick;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;

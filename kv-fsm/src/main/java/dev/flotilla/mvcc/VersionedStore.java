@@ -1,10 +1,10 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.kv.state.StateDigest;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.kv.state.StateDigest;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,23 +1,23 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.proto.mvcc.v1.Command;
-import dev.flotilla.proto.mvcc.v1.Settings;
-import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.proto.mvcc.v1.RaiseRevision;
-import dev.flotilla.raft.env.SimulatedDisk;
-import dev.flotilla.kv.engine.InMemoryEngine;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.range.RangePages;
 import dev.flotilla.simulation.model.MvccRequests;
 import java.util.ArrayList;

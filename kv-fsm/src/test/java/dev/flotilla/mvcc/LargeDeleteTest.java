@@ -1,23 +1,24 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import static dev.flotilla.simulation.model.MvccRequests.utf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.mvcc.v1.Command;
-import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.EventPage;
-import java.util.ArrayList;
+import dev.flotilla.proto.mvcc.v1.GetState;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.simulation.model.MvccRequests;
-import org.junit.jupiter.api.Test;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import dev.flotilla.proto.mvcc.v1.GetState;
-import dev.flotilla.proto.mvcc.v1.CommandResult;
-import dev.flotilla.raft.env.SimulatedDisk;
-import dev.flotilla.kv.engine.InMemoryEngine;
-import static org.assertj.core.api.Assertions.assertThat;
-import static dev.flotilla.simulation.model.MvccRequests.utf8;
+import org.junit.jupiter.api.Test;
 
 /** Deletes whose values move to the history later. */
 final class LargeDeleteTest {

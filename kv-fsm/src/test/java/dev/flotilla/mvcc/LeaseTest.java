@@ -1,19 +1,19 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.proto.mvcc.v1.Command;
-import dev.flotilla.raft.fsm.CommittedEntry;
-import java.util.List;
-import dev.flotilla.proto.mvcc.v1.GrantLease;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.GetLease;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.LeaseInfo;
 import dev.flotilla.proto.mvcc.v1.ListLeases;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.model.MvccRequests;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

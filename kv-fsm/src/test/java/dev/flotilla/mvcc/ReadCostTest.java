@@ -1,28 +1,29 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.proto.mvcc.v1.RequestOp;
-import dev.flotilla.proto.mvcc.v1.Query;
-import dev.flotilla.proto.mvcc.v1.RangeResponse;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Optional;
-import dev.flotilla.simulation.model.MvccRequests;
-import org.junit.jupiter.api.Test;
-import java.util.Random;
-import java.util.BitSet;
-import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
+import static dev.flotilla.simulation.model.MvccRequests.utf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.kv.engine.InMemoryEngine;
-import java.util.TreeMap;
-import java.util.stream.IntStream;
-import dev.flotilla.range.RangePages;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.NavigableMap;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.range.KeyInterval;
-import static org.assertj.core.api.Assertions.assertThat;
-import static dev.flotilla.simulation.model.MvccRequests.utf8;
+import dev.flotilla.range.RangePages;
+import dev.flotilla.simulation.model.MvccRequests;
+import java.util.BitSet;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What reads cost, in records and deletion markers passed, as a store grows and ages. */
 final class ReadCostTest {

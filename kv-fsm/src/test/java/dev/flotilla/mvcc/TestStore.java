@@ -1,8 +1,8 @@
 package dev.flotilla.mvcc;
 
-import dev.flotilla.kv.engine.KvEngine;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.Query;

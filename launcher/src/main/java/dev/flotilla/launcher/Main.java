@@ -1,10 +1,10 @@
 package dev.flotilla.launcher;
 
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandTree;
-import dev.flotilla.server.node.CompilerPriority;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.CheckedOutput;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.node.CompilerPriority;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -2,18 +2,18 @@ package dev.flotilla.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
+import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.net.Network;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.launcher.data.HttpApi;
-import dev.flotilla.net.Network;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
 import io.grpc.ManagedChannel;

@@ -1,11 +1,11 @@
 package dev.flotilla.balancer;
 
-import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;

@@ -1,13 +1,12 @@
 package dev.flotilla.balancer;
 
-import dev.flotilla.control.state.StateKeys;
-import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
 import dev.flotilla.balancer.access.JwtKeys;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.access.JwtVerifier;
+import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.server.EtcdServer;
 import dev.flotilla.balancer.gate.AuditTrail;
@@ -33,6 +32,7 @@ import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;

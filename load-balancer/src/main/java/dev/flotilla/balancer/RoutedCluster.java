@@ -1,18 +1,18 @@
 package dev.flotilla.balancer;
 
-import java.util.List;
-import dev.flotilla.client.routing.Router;
-import java.util.Collection;
-import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.balancer.etcd.BalancerList;
-import java.util.Optional;
-import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.balancer.etcd.HostCluster;
-import java.util.concurrent.CompletableFuture;
 import dev.flotilla.balancer.view.ClusterWatch;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.RawAnswer;
 import dev.flotilla.client.routing.RawRequest;
+import dev.flotilla.client.routing.Router;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** The cluster around one etcd group, as this balancer sees it. */
 record RoutedCluster(Router router, ClusterWatch watch, int group, Optional<BalancerList> balancers)

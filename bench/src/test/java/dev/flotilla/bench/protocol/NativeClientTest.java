@@ -3,7 +3,6 @@ package dev.flotilla.bench.protocol;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.routing.Layout;
 import com.google.protobuf.ByteString;
 import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
@@ -17,6 +16,7 @@ import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package dev.flotilla.client.connection;
 
-import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.control.v1.ControlGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;

@@ -2,8 +2,6 @@ package dev.flotilla.client.connection;
 
 import static dev.flotilla.client.connection.PendingRequest.notApplied;
 
-import java.util.Objects;
-import dev.flotilla.proto.level.Levels;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.net.Backoff;
@@ -13,6 +11,7 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.level.Levels;
 import io.grpc.Status;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;

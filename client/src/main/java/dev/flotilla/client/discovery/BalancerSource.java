@@ -1,14 +1,14 @@
 package dev.flotilla.client.discovery;
 
-import java.nio.charset.StandardCharsets;
-import dev.flotilla.client.connection.TlsFailures;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.client.connection.TlsFailures;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -2,7 +2,6 @@ package dev.flotilla.client.discovery;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.grpc.netty.NettyChannelBuilder;
 import dev.flotilla.client.connection.TlsFailures;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -11,6 +10,7 @@ import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,8 @@
 package dev.flotilla.client.meta;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import dev.flotilla.client.history.HistoryReader.Cursor;
-import dev.flotilla.client.history.HistoryReader;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.HistoryReader;
+import dev.flotilla.client.history.HistoryReader.Cursor;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
@@ -24,8 +22,10 @@ import dev.flotilla.range.RangePages;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,20 +1,20 @@
 package dev.flotilla.client.meta;
 
-import dev.flotilla.proto.client.v1.ClusterLevel;
-import dev.flotilla.proto.level.Levels;
-import org.jspecify.annotations.Nullable;
-import java.util.List;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.level.Levels;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's layout, stored in the group {@code meta}. It is initialised from the cluster file

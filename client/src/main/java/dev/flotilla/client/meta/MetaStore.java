@@ -1,10 +1,5 @@
 package dev.flotilla.client.meta;
 
-import dev.flotilla.proto.mvcc.v1.QueryResult;
-import java.util.TreeMap;
-import java.util.SortedMap;
-import dev.flotilla.range.RangePages;
-import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
@@ -17,11 +12,16 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangePages;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

@@ -1,14 +1,14 @@
 package dev.flotilla.client.meta;
 
-import dev.flotilla.proto.mvcc.v1.Compare.CompareResult;
-import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.mvcc.v1.Compare;
+import dev.flotilla.proto.mvcc.v1.Compare.CompareResult;
 import dev.flotilla.proto.mvcc.v1.Compare.CompareTarget;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.range.KeyInterval;
 
 /** Writes that take effect together, and only if all conditions hold. At most 128 of each. */
 public final class MetaTransaction {

@@ -1,15 +1,15 @@
 package dev.flotilla.client.ring;
 
-import dev.flotilla.proto.client.v1.GroupEpoch;
 import dev.flotilla.proto.client.v1.ClusterLayout;
-import java.util.Collections;
-import java.util.TreeMap;
-import java.util.SortedMap;
+import dev.flotilla.proto.client.v1.GroupEpoch;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * The group that owns each slot, at one epoch. Immutable; a newer epoch replaces the whole table.

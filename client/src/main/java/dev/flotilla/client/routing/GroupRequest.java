@@ -1,7 +1,7 @@
 package dev.flotilla.client.routing;
 
-import dev.flotilla.client.ring.SlotTable;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.proto.client.v1.Reply;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.flotilla.client.routing;
 
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Router state of one group. */
 final class GroupRoute {

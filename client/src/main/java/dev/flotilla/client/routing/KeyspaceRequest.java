@@ -1,19 +1,19 @@
 package dev.flotilla.client.routing;
 
-import java.util.UUID;
-import dev.flotilla.proto.level.Levels;
-import java.nio.ByteBuffer;
-import dev.flotilla.proto.mvcc.v1.Command;
-import dev.flotilla.client.ring.SlotTable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.KvRequest.Op;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.Status;
+import java.nio.ByteBuffer;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**

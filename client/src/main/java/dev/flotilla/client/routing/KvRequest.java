@@ -1,7 +1,7 @@
 package dev.flotilla.client.routing;
 
-import java.util.EnumSet;
 import dev.flotilla.range.KeyInterval;
+import java.util.EnumSet;
 import java.util.Locale;
 
 /** One operation. Arrays are not copied and must not be changed afterwards. */

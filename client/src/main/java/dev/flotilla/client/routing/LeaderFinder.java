@@ -1,8 +1,8 @@
 package dev.flotilla.client.routing;
 
-import dev.flotilla.proto.client.v1.ErrorCode;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.GroupView.Leader;
+import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;

@@ -1,10 +1,8 @@
 package dev.flotilla.client.routing;
 
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.ring.SlotTable;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.Key;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
@@ -12,7 +10,9 @@ import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package dev.flotilla.client.routing;
 
-import java.util.function.Consumer;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
@@ -10,6 +9,7 @@ import dev.flotilla.proto.mvcc.v1.Tick;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**

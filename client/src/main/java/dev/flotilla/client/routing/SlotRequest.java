@@ -1,11 +1,10 @@
 package dev.flotilla.client.routing;
 
-import dev.flotilla.slot.Slots;
-import dev.flotilla.client.ring.SlotTable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer.Failed;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
@@ -27,6 +26,7 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;

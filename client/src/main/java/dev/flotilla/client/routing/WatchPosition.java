@@ -1,12 +1,12 @@
 package dev.flotilla.client.routing;
 
-import java.util.stream.Stream;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The position of a watch on the sharded store: the first unseen log index, by group id. The text

@@ -1,14 +1,14 @@
 package dev.flotilla.client.shedlock;
 
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletableFuture;
-import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.Conditional;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
+import dev.flotilla.client.WriteResult;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;

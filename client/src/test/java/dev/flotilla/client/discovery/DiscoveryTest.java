@@ -3,10 +3,10 @@ package dev.flotilla.client.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.time.Duration;

@@ -1,12 +1,13 @@
 package dev.flotilla.client.routing;
 
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
-import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import static org.assertj.core.api.Assertions.assertThat;
-import dev.flotilla.proto.mvcc.v1.Command;
 
 final class KeyspaceRequestTest {
 

@@ -3,8 +3,8 @@ package dev.flotilla.client.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Member;

@@ -3,8 +3,8 @@ package dev.flotilla.client.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.ring.Tables;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.slot.Slots;

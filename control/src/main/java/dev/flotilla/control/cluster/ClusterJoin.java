@@ -1,13 +1,13 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.ClusterView.State;
-import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;

@@ -1,8 +1,7 @@
 package dev.flotilla.control.cluster;
 
-import org.jspecify.annotations.Nullable;
-import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
@@ -20,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Requests the status of all nodes of a cluster, including nodes that the answers name. Has no

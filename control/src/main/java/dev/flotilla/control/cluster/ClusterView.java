@@ -1,24 +1,24 @@
 package dev.flotilla.control.cluster;
 
-import java.util.stream.Collectors;
-import java.util.function.Predicate;
-import java.util.TreeMap;
-import java.util.SortedMap;
-import java.util.Set;
-import dev.flotilla.proto.control.v1.NodeState;
-import dev.flotilla.proto.control.v1.NodeSpec;
-import dev.flotilla.proto.control.v1.GroupState;
-import dev.flotilla.proto.control.v1.GroupSpec;
-import dev.flotilla.control.NodeReports;
-import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.operations.Overview;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**

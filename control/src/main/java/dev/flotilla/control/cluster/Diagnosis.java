@@ -1,13 +1,13 @@
 package dev.flotilla.control.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,9 +1,5 @@
 package dev.flotilla.control.cluster;
 
-import dev.flotilla.proto.admin.v1.RaiseFormatReply;
-import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
-import dev.flotilla.proto.admin.v1.Program;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
@@ -14,9 +10,13 @@ import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ChangeStage;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.Program;
+import dev.flotilla.proto.admin.v1.RaiseFormatReply;
+import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.level.Levels;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;

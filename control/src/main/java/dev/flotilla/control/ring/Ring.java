@@ -1,9 +1,8 @@
 package dev.flotilla.control.ring;
 
-import dev.flotilla.client.ring.SlotTable;
-import java.util.stream.IntStream;
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
+import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.slot.Slots;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * The consistent-hash ring (Karger et al., 1997): a circle of 2^64 positions on which groups own

@@ -1,6 +1,5 @@
 package dev.flotilla.control.state;
 
-import java.util.function.Predicate;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.flotilla.client.meta.MetaCopy;
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 

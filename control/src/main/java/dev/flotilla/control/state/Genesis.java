@@ -1,9 +1,9 @@
 package dev.flotilla.control.state;
 
 import com.google.protobuf.MessageLite;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.proto.client.v1.ClusterLayout;

@@ -2,11 +2,11 @@ package dev.flotilla.control.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.State;
-import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;

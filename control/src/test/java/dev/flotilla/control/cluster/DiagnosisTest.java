@@ -2,10 +2,10 @@ package dev.flotilla.control.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.control.cluster.ClusterEvent.Severity;
-import dev.flotilla.control.cluster.Finding.Runbook;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.Finding.Runbook;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;

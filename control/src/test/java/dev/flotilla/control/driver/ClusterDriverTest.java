@@ -1,5 +1,7 @@
 package dev.flotilla.control.driver;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
@@ -11,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class ClusterDriverTest {
   private static final ChangeOptions NOW = ChangeOptions.DEFAULT;

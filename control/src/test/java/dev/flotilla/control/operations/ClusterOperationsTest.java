@@ -1,5 +1,8 @@
 package dev.flotilla.control.operations;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.operations.RefusedChange.Kind;
 import dev.flotilla.control.state.StateChange;
@@ -15,8 +18,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class ClusterOperationsTest {
   private static final ChangeOptions NOW = ChangeOptions.DEFAULT;

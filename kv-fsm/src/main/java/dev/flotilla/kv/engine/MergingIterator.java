@@ -1,9 +1,9 @@
 package dev.flotilla.kv.engine;
 
-import java.util.NavigableMap;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,18 +1,18 @@
 package dev.flotilla.kv.engine;
 
-import org.rocksdb.RocksDB;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.io.IOException;
-import java.util.List;
-import org.slf4j.LoggerFactory;
-import org.rocksdb.RocksDBException;
-import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicLong;
 import java.nio.file.Files;
-import org.slf4j.Logger;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.LiveFileMetaData;
-import java.util.concurrent.locks.ReentrantLock;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives back the disk space of one database's deleted and replaced records. RocksDB compacts only

@@ -1,15 +1,15 @@
 package dev.flotilla.kv.engine;
 
-import java.util.NavigableSet;
-import java.util.TreeSet;
-import java.util.List;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
-import java.util.NavigableMap;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers key ranges in which a scan has passed many deletion markers, each with the few keys

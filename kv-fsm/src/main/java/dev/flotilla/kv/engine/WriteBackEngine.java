@@ -1,16 +1,16 @@
 package dev.flotilla.kv.engine;
 
-import java.util.concurrent.atomic.LongAdder;
-import java.util.Iterator;
-import java.util.function.Consumer;
-import java.util.Map;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**

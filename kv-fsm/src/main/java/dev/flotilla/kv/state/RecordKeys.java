@@ -1,7 +1,7 @@
 package dev.flotilla.kv.state;
 
-import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Engine keys that every state machine has. The first two bytes of a key are its area; the two

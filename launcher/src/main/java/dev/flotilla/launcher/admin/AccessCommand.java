@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.admin;
 
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import java.time.Duration;
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.HttpApi;
-import dev.flotilla.server.json.Json;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;

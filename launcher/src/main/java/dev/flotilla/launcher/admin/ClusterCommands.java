@@ -1,21 +1,20 @@
 package dev.flotilla.launcher.admin;
 
-import tools.jackson.databind.DeserializationFeature;
-import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -30,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 
 /**

@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;

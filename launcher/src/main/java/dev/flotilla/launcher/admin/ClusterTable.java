@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.launcher.topology.ChangeDisplay;
-import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Group;
@@ -9,11 +7,13 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.json.Json;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.launcher.topology.ChangeDisplay;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;

@@ -2,9 +2,9 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
+import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.certs;
 
+import dev.flotilla.launcher.admin.ClusterOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.admin.ClusterOptions;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.certs;
 
-import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.URI;

@@ -2,12 +2,12 @@ package dev.flotilla.launcher.chaos;
 
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
-import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.FlotillaProcess;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.TlsOptions;
 import java.io.IOException;
 import java.net.URI;

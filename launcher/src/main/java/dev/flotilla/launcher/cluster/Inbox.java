@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

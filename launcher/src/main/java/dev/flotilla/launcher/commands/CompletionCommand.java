@@ -2,8 +2,8 @@ package dev.flotilla.launcher.commands;
 
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;

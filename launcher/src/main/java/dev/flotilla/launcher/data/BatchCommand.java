@@ -1,16 +1,16 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.text.TextLines;
-import java.util.Optional;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.TextLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;

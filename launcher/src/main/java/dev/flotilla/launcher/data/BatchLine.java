@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import tools.jackson.databind.ObjectReader;
-import tools.jackson.core.StreamReadFeature;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +10,8 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.node.ObjectNode;
 
 /**

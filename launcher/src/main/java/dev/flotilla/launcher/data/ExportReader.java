@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.data;
 
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.TextLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackReader;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;

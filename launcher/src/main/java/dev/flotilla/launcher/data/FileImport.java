@@ -1,26 +1,26 @@
 package dev.flotilla.launcher.data;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
-import java.nio.channels.SeekableByteChannel;
-import java.nio.channels.Channels;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.SequenceInputStream;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.launcher.exit.CommandFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**

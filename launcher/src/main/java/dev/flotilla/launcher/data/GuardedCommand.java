@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
 import dev.flotilla.client.Lock;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -16,7 +14,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /** Waits for a lock or leadership, and runs a program for as long as this process holds it. */

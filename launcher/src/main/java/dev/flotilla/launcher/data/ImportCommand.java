@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.launcher.migration.EtcdImport;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.launcher.migration.EtcdImport;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.URI;

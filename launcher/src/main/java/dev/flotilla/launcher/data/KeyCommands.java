@@ -2,11 +2,11 @@ package dev.flotilla.launcher.data;
 
 import static dev.flotilla.launcher.data.HttpApi.keyPath;
 
+import dev.flotilla.launcher.data.HttpApi.Response;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.data.HttpApi.Response;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

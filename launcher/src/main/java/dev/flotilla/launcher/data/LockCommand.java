@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.data;
 
-import java.util.OptionalInt;
-import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.Keyspace;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.data;
 
-import tools.jackson.core.JacksonException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 
 /**
  * Keys and values on a single line: printable text as it is, everything else in Base64 after

@@ -2,9 +2,9 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.text.TextFile;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

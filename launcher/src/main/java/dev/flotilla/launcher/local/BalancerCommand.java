@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.StopSignals;

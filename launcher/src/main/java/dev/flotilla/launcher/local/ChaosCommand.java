@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.balancer.operator.LocalNodes;
+import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

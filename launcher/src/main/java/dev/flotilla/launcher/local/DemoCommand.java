@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

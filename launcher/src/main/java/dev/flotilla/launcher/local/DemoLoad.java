@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,17 +1,17 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.cluster.Poller;
-import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.launcher.logs.LogLine;
 import dev.flotilla.launcher.logs.LogSession;
 import dev.flotilla.launcher.logs.Tail;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.server.json.Json;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.DidYouMean;
+import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
@@ -9,6 +7,8 @@ import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.StopSignals;

@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.cluster.Inbox;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.LogFiles;
 import dev.flotilla.server.node.PrivateDirectory;
-import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.Poller;
@@ -9,13 +7,15 @@ import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.cluster.StartScript;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.node.PrivateDirectory;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.DirectoryLock;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.RunningLauncher;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

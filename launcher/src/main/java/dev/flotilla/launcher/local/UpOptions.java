@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.launcher.options.SetOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

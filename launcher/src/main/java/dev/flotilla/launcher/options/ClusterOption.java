@@ -1,8 +1,7 @@
 package dev.flotilla.launcher.options;
 
-import java.util.Map;
-import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.LocalLayout;
@@ -11,6 +10,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

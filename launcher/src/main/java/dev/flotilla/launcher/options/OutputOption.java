@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.options;
 
-import dev.flotilla.server.json.Json;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
 import picocli.CommandLine.Option;
 
 public final class OutputOption {

@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.terminal;
 
-import java.util.Objects;
-import java.nio.channels.Pipe;
-import java.nio.ByteBuffer;
 import dev.flotilla.launcher.exit.ExitCode;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Pipe;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Standard output that remembers failed writes, which {@link java.io.PrintStream} hides. */

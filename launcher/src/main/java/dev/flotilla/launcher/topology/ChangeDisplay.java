@@ -1,16 +1,16 @@
 package dev.flotilla.launcher.topology;
 
-import java.util.ArrayList;
-import java.util.List;
 import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.Overview;
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.data.ClientOptions;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.topology;
 
 import dev.flotilla.control.operations.Overview;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.data.ClientOptions;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package dev.flotilla.launcher.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeStage;

@@ -3,8 +3,8 @@ package dev.flotilla.launcher.certs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.Credentials;

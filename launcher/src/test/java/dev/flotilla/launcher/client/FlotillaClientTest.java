@@ -1,17 +1,16 @@
 package dev.flotilla.launcher.client;
 
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.AddResult;
 import dev.flotilla.client.Change;
 import dev.flotilla.client.Counter;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.KeyPage;
+import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
@@ -20,14 +19,15 @@ import dev.flotilla.client.StoredKey;
 import dev.flotilla.client.StoredValue;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.shedlock.FlotillaLockProvider;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

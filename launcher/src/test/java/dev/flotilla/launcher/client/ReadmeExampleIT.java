@@ -2,13 +2,13 @@ package dev.flotilla.launcher.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.client;
 
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,12 +3,12 @@ package dev.flotilla.launcher.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.flotilla.testing.FreePorts;
+import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

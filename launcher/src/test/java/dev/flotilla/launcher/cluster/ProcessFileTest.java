@@ -3,9 +3,9 @@ package dev.flotilla.launcher.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.cluster.ProcessFile.BalancerEntry;
 import dev.flotilla.launcher.cluster.ProcessFile.NodeEntry;
+import dev.flotilla.launcher.exit.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package dev.flotilla.launcher.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.commands;
 
-import dev.flotilla.server.ServerException;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.ServerException;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;

@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.data;
 
-import java.nio.charset.Charset;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.data;
 
-import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.server.json.Json;
 import dev.flotilla.testing.Fuzzer;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import tools.jackson.core.JacksonException;

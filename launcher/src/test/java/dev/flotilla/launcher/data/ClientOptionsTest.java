@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.options.ClusterOption;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

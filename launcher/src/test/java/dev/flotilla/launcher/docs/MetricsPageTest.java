@@ -2,15 +2,15 @@ package dev.flotilla.launcher.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Readiness;
+import dev.flotilla.launcher.observability.LiveScrape;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
-import dev.flotilla.launcher.observability.LiveScrape;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

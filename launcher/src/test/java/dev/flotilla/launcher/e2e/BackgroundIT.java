@@ -2,9 +2,9 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.testing.FreePorts;
-import dev.flotilla.launcher.cluster.ProcessFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

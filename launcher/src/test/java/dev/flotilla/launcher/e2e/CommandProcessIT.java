@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Lock;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.client.SmallCluster;
+import dev.flotilla.launcher.exit.ExitCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,8 +1,9 @@
 package dev.flotilla.launcher.e2e;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
 
 class CounterHistoryTest {
   private final CounterHistory history = new CounterHistory(1);

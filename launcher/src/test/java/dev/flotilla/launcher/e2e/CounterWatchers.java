@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.client.Change;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.ShardedWatch;
@@ -20,7 +22,6 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import static org.assertj.core.api.Assertions.assertThat;
 import tools.jackson.databind.JsonNode;
 
 /** Watches counters, in Java and over HTTP. Each watcher must see every sum of each, in order. */

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.client.AddResult;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaException;
@@ -19,7 +21,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import org.awaitility.Awaitility;
-import static org.assertj.core.api.Assertions.assertThat;
 import tools.jackson.databind.JsonNode;
 
 /**

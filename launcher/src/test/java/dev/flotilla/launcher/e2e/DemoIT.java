@@ -2,10 +2,10 @@ package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,32 +1,33 @@
 package dev.flotilla.launcher.e2e;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.time.Duration;
-import org.awaitility.Awaitility;
-import tools.jackson.databind.json.JsonMapper;
-import java.util.Base64;
-import java.util.List;
-import java.nio.file.Path;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.security.GeneralSecurityException;
-import tools.jackson.databind.JsonNode;
-import java.io.InputStream;
-import java.io.IOException;
 import java.net.URI;
-import java.util.stream.Stream;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
-import java.util.Optional;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import org.awaitility.Awaitility;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The real kube-apiserver on a loopback port, with the flags of docs/kubernetes.md. */
 final class KubeApiServer implements AutoCloseable {

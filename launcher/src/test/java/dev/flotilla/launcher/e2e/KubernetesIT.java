@@ -1,40 +1,41 @@
 package dev.flotilla.launcher.e2e;
 
-import java.nio.charset.StandardCharsets;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.SuiteSecurity.Party;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestReporter;
-import org.junit.jupiter.api.io.TempDir;
-import java.time.Duration;
-import org.awaitility.Awaitility;
-import dev.flotilla.testing.FreePorts;
-import java.util.concurrent.TimeUnit;
-import java.util.Base64;
-import java.util.List;
+import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
-import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import java.nio.file.Path;
-import io.grpc.ManagedChannel;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
-import dev.flotilla.launcher.cluster.DataDirectory;
-import java.util.Random;
-import tools.jackson.databind.JsonNode;
-import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.testing.FreePorts;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
-import org.junit.jupiter.api.Timeout;
-import dev.flotilla.launcher.SuiteSecurity;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import dev.flotilla.client.FlotillaClient;
-import com.google.protobuf.ByteString;
-import java.nio.file.Files;
-import java.util.Optional;
-import dev.flotilla.server.config.LocalLayout;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static org.assertj.core.api.Assertions.assertThat;
-import dev.flotilla.proto.mvcc.v1.KeyValue;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The real kube-apiserver on this cluster, with its events in a second group: through the death of

@@ -1,10 +1,8 @@
 package dev.flotilla.launcher.e2e;
 
-import dev.flotilla.server.json.Json;
-import dev.flotilla.launcher.faults.PlainHttp;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.balancer.operator.LocalNodes;
-import dev.flotilla.launcher.chaos.LocalCluster;
-import org.junit.jupiter.api.io.CleanupMode;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.ring.SlotTable;
@@ -14,10 +12,13 @@ import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.faults.PlainHttp;
 import dev.flotilla.launcher.topology.TopologyApi;
 import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,8 +39,8 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 import tools.jackson.databind.JsonNode;
 
 /**

@@ -1,25 +1,26 @@
 package dev.flotilla.launcher.e2e;
 
-import org.junit.jupiter.api.Test;
-import java.util.regex.Pattern;
-import org.junit.jupiter.api.TestReporter;
-import org.junit.jupiter.api.io.TempDir;
-import java.io.UncheckedIOException;
-import java.time.Duration;
-import org.awaitility.Awaitility;
-import java.util.concurrent.TimeUnit;
-import java.util.List;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.io.IOException;
-import org.junit.jupiter.api.Timeout;
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import java.util.Optional;
-import dev.flotilla.launcher.cluster.ProcessFile;
-import dev.flotilla.launcher.SuiteAdmin;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.launcher.SuiteAdmin;
+import dev.flotilla.launcher.cluster.ProcessFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A long life in a short time: rounds of {@link SoakLoad}, and after every fourth the death of a

@@ -1,29 +1,30 @@
 package dev.flotilla.launcher.e2e;
 
-import dev.flotilla.launcher.cluster.ProcessFile;
-import dev.flotilla.launcher.SuiteSecurity.Party;
-import dev.flotilla.proto.etcd.v3.CompactionRequest;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.Executors;
-import java.time.Duration;
-import org.awaitility.Awaitility;
-import java.util.Base64;
-import dev.flotilla.proto.etcd.v3.KVGrpc;
-import java.util.List;
-import io.grpc.ManagedChannel;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import java.util.function.IntFunction;
-import java.util.function.IntConsumer;
-import dev.flotilla.client.Keyspace;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.launcher.SuiteSecurity;
-import java.util.stream.IntStream;
-import dev.flotilla.client.Request;
-import dev.flotilla.client.FlotillaClient;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.Keyspace;
+import dev.flotilla.client.Request;
+import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.SuiteSecurity.Party;
+import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.proto.etcd.v3.CompactionRequest;
+import dev.flotilla.proto.etcd.v3.KVGrpc;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.range.KeyInterval;
+import io.grpc.ManagedChannel;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 
 /** What a cluster's users do over months, one round at a time. Each round leaves no key behind. */
 final class SoakLoad implements AutoCloseable {

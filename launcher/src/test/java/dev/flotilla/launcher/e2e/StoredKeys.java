@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
@@ -14,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Keys that are written once, and must then be listed exactly so, with revision and expiry. */
 final class StoredKeys {

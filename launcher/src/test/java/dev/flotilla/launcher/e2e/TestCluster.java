@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.e2e;
 
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

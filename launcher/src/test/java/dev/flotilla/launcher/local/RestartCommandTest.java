@@ -2,11 +2,11 @@ package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.ClusterView.State;
-import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.util.List;

@@ -2,15 +2,15 @@ package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.data.FakeBalancer;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.launcher.data.FakeBalancer;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.api;
 
-import java.util.function.Function;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.PercentCoding;
 import dev.flotilla.balancer.http.QueryString;
@@ -17,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Operations on one key. Values are raw bytes, revisions are ETags. */
 final class KvApi {

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.api;
 
-import java.util.concurrent.ConcurrentHashMap;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -15,6 +14,7 @@ import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,5 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.client.routing.KvService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import dev.flotilla.client.routing.RouterEnvironment;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
@@ -17,10 +12,15 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.ScanCursor;
 import dev.flotilla.range.KeyInterval;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Lists keys in ascending order. Reads are linearizable per group, but the pages are not a snapshot

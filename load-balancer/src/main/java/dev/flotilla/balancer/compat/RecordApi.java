@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.compat;
 
-import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.balancer.api.KvCalls;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -12,6 +11,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.KvRequest.Precondition;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;

@@ -1,24 +1,24 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.client.routing.CallOptions;
-import java.util.concurrent.TimeUnit;
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.meta.MetaFollower;
 import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterEnvironment.Timer;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RenewLeases;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
-import java.util.Optional;
-import dev.flotilla.client.routing.RouterEnvironment.Timer;
-import java.util.concurrent.CompletableFuture;
-import dev.flotilla.proto.mvcc.v1.PutRequest;
-import dev.flotilla.proto.mvcc.v1.GrantLease;
-import java.util.List;
-import dev.flotilla.client.routing.MvccService;
-import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
-import dev.flotilla.client.meta.MetaFollower;
-import dev.flotilla.client.routing.GroupView;
-import com.google.protobuf.ByteString;
-import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The live balancers of one etcd group, for its member list. Each balancer keeps a key in {@code

@@ -1,16 +1,14 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.proto.etcd.v3.AuthStatusResponse;
-import dev.flotilla.balancer.access.AccessRules;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.access.AccessChangeException;
 import dev.flotilla.balancer.access.AccessChangeException.Reason;
 import dev.flotilla.balancer.access.AccessChanges;
 import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
-import java.util.function.BiPredicate;
+import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.proto.access.v1.AccessTable;
@@ -22,6 +20,7 @@ import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.AuthRoleGetResponse;
 import dev.flotilla.proto.etcd.v3.AuthRoleGrantPermissionRequest;
 import dev.flotilla.proto.etcd.v3.AuthRoleListResponse;
+import dev.flotilla.proto.etcd.v3.AuthStatusResponse;
 import dev.flotilla.proto.etcd.v3.AuthUserAddRequest;
 import dev.flotilla.proto.etcd.v3.AuthUserGetResponse;
 import dev.flotilla.proto.etcd.v3.AuthUserListResponse;
@@ -38,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 

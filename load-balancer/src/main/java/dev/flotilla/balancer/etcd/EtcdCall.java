@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.access.Principal;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.range.KeyInterval;

@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.List;
-import java.util.stream.Stream;
 import dev.flotilla.proto.etcd.v3.ClusterGrpc;
 import dev.flotilla.proto.etcd.v3.Member;
 import dev.flotilla.proto.etcd.v3.MemberListResponse;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import io.grpc.StatusRuntimeException;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * etcd's Cluster service. Its members are the live balancers: clients connect to the listed

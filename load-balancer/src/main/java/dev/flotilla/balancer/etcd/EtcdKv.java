@@ -1,15 +1,14 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.proto.mvcc.v1.RaiseRevision;
-import dev.flotilla.proto.etcd.v3.RaiseRevisionResponse;
-import dev.flotilla.proto.etcd.v3.MigrationGrpc;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.CompactionResponse;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
+import dev.flotilla.proto.etcd.v3.MigrationGrpc;
+import dev.flotilla.proto.etcd.v3.RaiseRevisionResponse;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compact;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
@@ -17,11 +16,12 @@ import dev.flotilla.proto.mvcc.v1.DeleteRangeResponse;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.PutResponse;
 import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
-import java.util.List;
 import io.grpc.Status;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 

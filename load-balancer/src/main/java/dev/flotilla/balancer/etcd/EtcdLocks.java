@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.MethodTable.UnaryHandler;
+import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.CampaignRequest;
 import dev.flotilla.proto.etcd.v3.CampaignResponse;

@@ -1,18 +1,18 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.List;
-import dev.flotilla.proto.etcd.v3.AlarmType;
-import dev.flotilla.proto.etcd.v3.AlarmMember;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.proto.etcd.v3.AlarmMember;
 import dev.flotilla.proto.etcd.v3.AlarmRequest;
 import dev.flotilla.proto.etcd.v3.AlarmResponse;
+import dev.flotilla.proto.etcd.v3.AlarmType;
 import dev.flotilla.proto.etcd.v3.DefragmentResponse;
 import dev.flotilla.proto.etcd.v3.HashKVResponse;
 import dev.flotilla.proto.etcd.v3.HashResponse;
 import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.mvcc.v1.Status;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

@@ -1,11 +1,11 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.List;
 import dev.flotilla.client.routing.CallOptions;
-import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
 import dev.flotilla.client.routing.RawAnswer;
 import dev.flotilla.client.routing.RawRequest;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** What etcd's services need of the cluster around their group. No method blocks. */
 public interface HostCluster {

@@ -1,16 +1,16 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.Deque;
-import java.util.ArrayDeque;
-import java.util.LinkedHashSet;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
 import io.grpc.Status;
-import java.util.SequencedSet;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One client's stream of lease renewals. State is confined to the event loop. Responses are sent in

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.watch.Watcher;
+import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.LeaderResponse;
 import dev.flotilla.proto.mvcc.v1.Event;

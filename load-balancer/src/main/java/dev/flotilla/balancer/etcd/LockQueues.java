@@ -1,15 +1,15 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.proto.mvcc.v1.RangeResponse;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import java.util.Optional;
-import dev.flotilla.client.lock.LockKeys;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.ClientSession;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** State shared by all {@link LockWaiter}s. Confined to the event loop. */

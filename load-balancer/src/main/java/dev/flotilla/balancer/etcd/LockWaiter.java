@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.client.lock.LockKeys;
-import dev.flotilla.client.lock.Contender.Step;
-import dev.flotilla.client.lock.Contender;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.watch.Watcher;
+import dev.flotilla.client.lock.Contender;
+import dev.flotilla.client.lock.Contender.Step;
+import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.MvccAnswer;

@@ -1,8 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.function.Supplier;
-import dev.flotilla.balancer.gate.AnswerMemory;
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.gate.AnswerMemory;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
@@ -15,6 +14,7 @@ import dev.flotilla.range.RangePages;
 import io.grpc.Status;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a range in pages, all at one revision, with memory reserved for them. */

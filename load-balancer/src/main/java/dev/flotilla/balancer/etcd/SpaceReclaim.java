@@ -1,14 +1,14 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.proto.mvcc.v1.StoreState;
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.RawRequest;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.proto.mvcc.v1.Tick;
 import java.util.concurrent.CompletableFuture;
-import dev.flotilla.client.routing.KvAnswer;
-import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.RawRequest;
 import java.util.function.Predicate;
-import dev.flotilla.proto.mvcc.v1.Command;
 
 /**
  * Waits for the work by which groups give back disk space. A group's leader is asked; the other

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.access.Level;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.MvccAnswer;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.gate;
 
-import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The memory of an answer that grows page by page. Two such answers must never wait for each

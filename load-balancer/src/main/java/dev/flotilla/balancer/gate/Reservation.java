@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.gate;
 
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The bytes that one permit holds of a {@link MemoryBudget}. Thread-safe: a caller may disconnect

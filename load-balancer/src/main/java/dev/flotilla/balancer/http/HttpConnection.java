@@ -1,8 +1,6 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.gate.Caller;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletableFuture;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
 import dev.flotilla.net.Network;
@@ -34,9 +32,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

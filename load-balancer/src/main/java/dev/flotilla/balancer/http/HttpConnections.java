@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.http;
 
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import io.micrometer.core.instrument.Counter;
@@ -23,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The HTTP/1.1 connections of one port. Another server accepts them. */
 public final class HttpConnections implements AutoCloseable {

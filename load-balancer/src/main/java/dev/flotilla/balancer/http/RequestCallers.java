@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.http;
 
-import java.util.concurrent.CompletableFuture;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
@@ -16,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**

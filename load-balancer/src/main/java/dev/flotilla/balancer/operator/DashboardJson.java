@@ -1,16 +1,16 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.control.operations.Overview;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
 import dev.flotilla.balancer.view.Feed;
 import dev.flotilla.balancer.view.StatusSample;
 import dev.flotilla.balancer.view.Traffic;
+import dev.flotilla.client.routing.KvService;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.slot.Slots;

@@ -1,15 +1,5 @@
 package dev.flotilla.balancer.operator;
 
-import reactor.core.scheduler.Schedulers;
-import reactor.core.scheduler.Scheduler;
-import reactor.core.publisher.Mono;
-import reactor.core.publisher.Flux;
-import java.util.concurrent.Executor;
-import java.io.ByteArrayOutputStream;
-import org.springframework.http.MediaType;
-import org.springframework.http.ResponseEntity;
-import org.springframework.web.bind.annotation.GetMapping;
-import org.springframework.web.bind.annotation.RestController;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
@@ -18,7 +8,17 @@ import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.Feed;
 import dev.flotilla.client.routing.KvService;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Executor;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Server-sent events for the dashboard (WHATWG HTML, section 9.2). {@code past} comes first, with

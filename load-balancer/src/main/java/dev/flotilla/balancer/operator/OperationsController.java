@@ -1,21 +1,18 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.balancer.api.KvCalls;
-import org.springframework.http.ResponseEntity;
-import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RestController;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.control.cluster.ClusterEvent.Kind;
-import dev.flotilla.control.cluster.ClusterEvent.Severity;
-import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.control.cluster.ClusterEvent.Kind;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply.Transfer;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
@@ -26,6 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
+import dev.flotilla.control.operations.ClusterOperations;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,9 +1,6 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.balancer.api.KvCalls;
-import org.springframework.web.bind.annotation.GetMapping;
-import org.springframework.web.bind.annotation.RestController;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.WebRequest;
@@ -11,8 +8,11 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
 import dev.flotilla.slot.Slots;
 import java.util.Set;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 

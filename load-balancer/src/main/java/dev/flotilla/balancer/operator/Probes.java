@@ -1,13 +1,13 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.view.ClusterWatch;
-import dev.flotilla.balancer.api.KvCalls;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.api.KvCalls;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;

@@ -1,18 +1,18 @@
 package dev.flotilla.balancer.operator;
 
-import org.springframework.http.HttpHeaders;
 import dev.flotilla.balancer.api.KvCalls;
-import org.springframework.http.ResponseEntity;
-import org.springframework.web.bind.annotation.GetMapping;
-import org.springframework.web.bind.annotation.RestController;
 import dev.flotilla.balancer.compat.SingleGroupStatus;
 import dev.flotilla.balancer.http.JsonBody;
-import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.KvService;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.slot.Slots;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.charset.StandardCharsets;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 

@@ -1,20 +1,20 @@
 package dev.flotilla.balancer.view;
 
-import java.util.concurrent.CompletableFuture;
 import dev.flotilla.client.meta.MetaCopy;
-import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.operations.Overview;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.RouterEnvironment.Timer;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
-import dev.flotilla.client.routing.KvService;
-import dev.flotilla.client.routing.RouterEnvironment.Timer;
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.state.ClusterState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

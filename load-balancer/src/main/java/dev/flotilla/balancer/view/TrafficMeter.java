@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.view;
 
-import java.util.HashSet;
 import dev.flotilla.balancer.view.Traffic.Latency;
 import dev.flotilla.balancer.view.Traffic.Rates;
 import io.micrometer.core.instrument.Counter;
@@ -9,6 +8,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.distribution.CountAtBucket;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.watch;
 
-import dev.flotilla.client.history.HistoryReader.Cursor;
-import dev.flotilla.client.history.HistoryReader;
-import dev.flotilla.client.history.TaskLoop;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.HistoryReader;
+import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccService;

@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.web;
 
-import dev.flotilla.balancer.operator.TopologyController;
 import dev.flotilla.balancer.operator.AccessController;
 import dev.flotilla.balancer.operator.EventsController;
 import dev.flotilla.balancer.operator.LogInController;
 import dev.flotilla.balancer.operator.OperationsController;
 import dev.flotilla.balancer.operator.PlacementController;
 import dev.flotilla.balancer.operator.StatusController;
+import dev.flotilla.balancer.operator.TopologyController;
 import java.util.concurrent.Executor;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.context.ApplicationContext;

@@ -1,13 +1,14 @@
 package dev.flotilla.balancer.access;
 
-import dev.flotilla.proto.access.v1.User;
-import java.time.Duration;
-import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.PasswordHash;
-import com.google.protobuf.ByteString;
+import dev.flotilla.proto.access.v1.User;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
 
 final class SessionsTest {
   private final AtomicLong nowMillis = new AtomicLong(1_000);

@@ -3,9 +3,9 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
-import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -1,9 +1,6 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.client.routing.Layout;
-import dev.flotilla.control.ring.Ring;
 import com.google.protobuf.ByteString;
-import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -15,6 +12,9 @@ import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.HashSet;

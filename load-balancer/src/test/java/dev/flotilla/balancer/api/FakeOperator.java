@@ -1,16 +1,16 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.control.cluster.AdminNodeCalls;
-import dev.flotilla.control.operations.ClusterOperations;
-import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.operator.LocalNodes;
+import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.Traffic;
+import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.NodeAnswer;
-import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.EventKind;

@@ -2,20 +2,15 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.balancer.http.IncomingRequest;
-import dev.flotilla.balancer.http.WebApplication;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CompletableFuture;
-import java.util.ArrayDeque;
-import java.util.Queue;
-import org.junit.jupiter.api.BeforeAll;
-import dev.flotilla.balancer.web.WebServices;
-import dev.flotilla.balancer.web.BalancerWeb;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.http.IncomingRequest;
 import dev.flotilla.balancer.http.TestConnection;
+import dev.flotilla.balancer.http.WebApplication;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.web.BalancerWeb;
+import dev.flotilla.balancer.web.WebServices;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.ScanCursor;
 import dev.flotilla.testing.Fuzzer;
@@ -23,10 +18,15 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**

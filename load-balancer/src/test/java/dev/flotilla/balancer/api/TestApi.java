@@ -1,11 +1,5 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.watch.FixedLayout;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.List;
-import dev.flotilla.balancer.operator.OperatorServices;
-import dev.flotilla.balancer.web.WebServices;
-import dev.flotilla.balancer.web.BalancerWeb;
 import dev.flotilla.balancer.RequestMetrics;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
@@ -14,7 +8,11 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.http.WebServer;
+import dev.flotilla.balancer.operator.OperatorServices;
+import dev.flotilla.balancer.watch.FixedLayout;
 import dev.flotilla.balancer.watch.KeyFeeds;
+import dev.flotilla.balancer.web.BalancerWeb;
+import dev.flotilla.balancer.web.WebServices;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Network;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -32,9 +30,11 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The real HTTP API on a free port, backed by a fake database. */
 final class TestApi implements AutoCloseable {

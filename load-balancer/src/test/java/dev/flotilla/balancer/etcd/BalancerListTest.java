@@ -1,15 +1,16 @@
 package dev.flotilla.balancer.etcd;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.MvccService;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.MvccService;
-import dev.flotilla.client.routing.GroupKind;
-import java.util.concurrent.CompletableFuture;
-import dev.flotilla.client.routing.KvAnswer;
-import java.util.concurrent.atomic.AtomicBoolean;
-import static org.assertj.core.api.Assertions.assertThat;
 
 final class BalancerListTest {
   private static final List<GroupView> GROUPS =

@@ -1,17 +1,13 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.List;
-import dev.flotilla.proto.mvcc.v1.RaiseRevision;
-import dev.flotilla.proto.etcd.v3.AlarmMember;
-import dev.flotilla.proto.etcd.v3.MigrationGrpc;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.etcd.v3.AlarmType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.balancer.etcd.LocalKeyspace.Trouble;
+import dev.flotilla.proto.etcd.v3.AlarmMember;
 import dev.flotilla.proto.etcd.v3.AlarmRequest;
 import dev.flotilla.proto.etcd.v3.AlarmResponse;
+import dev.flotilla.proto.etcd.v3.AlarmType;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.AuthUserListRequest;
 import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
@@ -21,12 +17,16 @@ import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import dev.flotilla.proto.etcd.v3.Member;
 import dev.flotilla.proto.etcd.v3.MemberListRequest;
 import dev.flotilla.proto.etcd.v3.MemberRemoveRequest;
+import dev.flotilla.proto.etcd.v3.MigrationGrpc;
 import dev.flotilla.proto.etcd.v3.StatusRequest;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.health.v1.HealthCheckRequest;
 import dev.flotilla.proto.health.v1.HealthCheckResponse.ServingStatus;
 import dev.flotilla.proto.health.v1.HealthGrpc;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
 import io.grpc.StatusRuntimeException;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.List;
 import dev.flotilla.client.routing.CallOptions;
-import java.util.Collection;
-import dev.flotilla.proto.level.Levels;
-import java.util.concurrent.CompletableFuture;
 import dev.flotilla.client.routing.RawAnswer;
 import dev.flotilla.client.routing.RawRequest;
+import dev.flotilla.proto.level.Levels;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A cluster without other groups, in the state that a test sets. */
 public final class FakeHostCluster implements HostCluster {

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.proto.level.Levels;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -13,6 +12,7 @@ import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.QueryResult;

@@ -1,10 +1,5 @@
 package dev.flotilla.balancer.etcd;
 
-import java.util.List;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.ArrayList;
-import dev.flotilla.client.lock.LockKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -13,11 +8,16 @@ import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -1,13 +1,13 @@
 package dev.flotilla.balancer.gate;
 
-import dev.flotilla.client.routing.Layout;
-import dev.flotilla.control.ring.Ring;
-import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

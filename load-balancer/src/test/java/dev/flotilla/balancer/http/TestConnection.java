@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.http;
 
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.balancer.gate.Gate;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.ByteBuf;
@@ -13,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A connection without a socket, whose time the test decides. Everything runs on its thread. */
 public final class TestConnection implements AutoCloseable {

@@ -3,8 +3,6 @@ package dev.flotilla.balancer.watch;
 import static dev.flotilla.balancer.watch.MovingCluster.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.routing.RangeDelete.Progress;
-import dev.flotilla.client.routing.RangeDelete;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatch;
@@ -14,6 +12,8 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.RangeDelete;
+import dev.flotilla.client.routing.RangeDelete.Progress;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;

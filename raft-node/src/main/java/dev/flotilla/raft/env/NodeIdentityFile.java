@@ -1,16 +1,16 @@
 package dev.flotilla.raft.env;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import java.util.Optional;
-import dev.flotilla.raft.env.NodeIdentityException.Problem;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.env.NodeIdentityException.Problem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The file that names the owner of a node's folder (H50) and the folder's format: a few lines of

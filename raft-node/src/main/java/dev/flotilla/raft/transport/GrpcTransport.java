@@ -1,6 +1,5 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.raft.env.NodeLevel;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -8,6 +7,7 @@ import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.core.Member;
+import dev.flotilla.raft.env.NodeLevel;
 import dev.flotilla.raft.env.Transport;
 import io.grpc.BindableService;
 import io.netty.channel.EventLoop;

@@ -1,9 +1,9 @@
 package dev.flotilla.raft.transport;
 
-import java.io.IOException;
-import dev.flotilla.raft.env.NodeLevel;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Hello;
+import dev.flotilla.raft.env.NodeLevel;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 

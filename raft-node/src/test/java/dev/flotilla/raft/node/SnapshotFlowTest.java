@@ -1,6 +1,5 @@
 package dev.flotilla.raft.node;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -10,6 +9,7 @@ import dev.flotilla.raft.env.SimulatedDisk;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Logs are shortened, and who fell behind comes back by snapshot. */

@@ -1,9 +1,9 @@
 package dev.flotilla.raft.transport;
 
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.raft.v1.Hello;
+import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 final class HandshakeTest {

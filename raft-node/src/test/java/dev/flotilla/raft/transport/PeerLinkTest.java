@@ -1,13 +1,13 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.proto.raft.v1.Hello;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

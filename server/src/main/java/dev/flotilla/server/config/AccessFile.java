@@ -1,8 +1,8 @@
 package dev.flotilla.server.config;
 
-import dev.flotilla.text.TextFile;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

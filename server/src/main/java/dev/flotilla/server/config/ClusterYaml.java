@@ -1,9 +1,9 @@
 package dev.flotilla.server.config;
 
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.text.TextFile;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;

@@ -1,7 +1,7 @@
 package dev.flotilla.server.config;
 
-import java.util.Locale;
 import java.util.Collection;
+import java.util.Locale;
 import java.util.Optional;
 
 public final class DidYouMean {

@@ -1,6 +1,5 @@
 package dev.flotilla.server.config;
 
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.raft.NodeOptions;
@@ -8,6 +7,7 @@ import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sections {@code timings}, {@code limits} and {@code reads} of the cluster file. Each

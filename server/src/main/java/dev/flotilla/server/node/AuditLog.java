@@ -1,8 +1,8 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.server.json.Json;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
+import dev.flotilla.server.json.Json;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;

@@ -1,7 +1,5 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.server.upgrade.NodeFolder;
-import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.Layout;
@@ -14,10 +12,12 @@ import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.server.layout.LayoutFollower;
+import dev.flotilla.server.upgrade.NodeFolder;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.net.LocalCaller;
+import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
 import dev.flotilla.tls.Credentials;

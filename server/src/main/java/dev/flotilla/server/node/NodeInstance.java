@@ -1,6 +1,5 @@
 package dev.flotilla.server.node;
 
-import java.util.function.UnaryOperator;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -37,6 +36,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

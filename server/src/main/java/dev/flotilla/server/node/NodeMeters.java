@@ -1,7 +1,7 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.net.Network;
 import dev.flotilla.raft.GroupMetrics;

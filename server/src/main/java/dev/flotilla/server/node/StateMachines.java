@@ -1,7 +1,5 @@
 package dev.flotilla.server.node;
 
-import java.util.Objects;
-import dev.flotilla.server.config.Tuning;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
@@ -16,7 +14,9 @@ import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Tuning;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 

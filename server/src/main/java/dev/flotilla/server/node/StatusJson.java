@@ -1,12 +1,12 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;

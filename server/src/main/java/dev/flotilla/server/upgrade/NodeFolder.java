@@ -1,7 +1,5 @@
 package dev.flotilla.server.upgrade;
 
-import java.nio.file.Files;
-import dev.flotilla.server.upgrade.format1.Format1Migration;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.proto.level.Levels;
@@ -17,8 +15,10 @@ import dev.flotilla.raft.log.ReplicaDamagedException;
 import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.upgrade.format1.Format1Migration;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

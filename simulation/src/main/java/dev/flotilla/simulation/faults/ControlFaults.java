@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.faults;
 
 import dev.flotilla.proto.control.v1.Move;
-import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.Operator;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.control.StepInterceptor;
 import dev.flotilla.simulation.faults.Fault.Kind;

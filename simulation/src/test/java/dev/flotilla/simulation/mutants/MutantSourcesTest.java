@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.mutants;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
+
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.etcd.server;
 
-import java.util.List;
 import static java.util.Map.entry;
 
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
@@ -12,6 +11,7 @@ import dev.flotilla.proto.etcd.v3.LockGrpc;
 import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import io.grpc.MethodDescriptor;
+import java.util.List;
 import java.util.Map;
 
 /** Maps the JSON gateway's paths to gRPC methods. */

@@ -1,15 +1,15 @@
 package dev.flotilla.balancer.etcd.server;
 
-import com.google.protobuf.Message;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.flotilla.proto.etcd.v3.WatchGrpc;
+import com.google.protobuf.Message;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.etcd.MethodLevels;
+import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import com.google.protobuf.DiscardUnknownFieldsParser;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,11 +1,11 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
 import java.util.List;

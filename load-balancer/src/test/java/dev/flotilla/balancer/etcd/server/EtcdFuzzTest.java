@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.balancer.etcd.FakeHostCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.etcd.EtcdServices;
+import dev.flotilla.balancer.etcd.FakeHostCluster;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.NoGroups;

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.balancer.etcd.FakeHostCluster;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.etcd.EtcdServices;
+import dev.flotilla.balancer.etcd.FakeHostCluster;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;

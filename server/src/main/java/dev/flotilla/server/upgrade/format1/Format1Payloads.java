@@ -1,11 +1,11 @@
 package dev.flotilla.server.upgrade.format1;
 
-import dev.flotilla.proto.kv.v1.Tick;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Format1Commands;
+import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.MembershipCodec;
