@@ -105,7 +105,8 @@ public final class Operator {
   private Stream<GroupSpec> groups() {
     return Optional.ofNullable(meta.state()).stream()
         .flatMap(state -> state.specs().values().stream())
-        .filter(spec -> spec.getId() < Topology.KEYSPACE && !meta.isRemoved(spec.getId()));
+        .filter(spec -> spec.getId() != Topology.KEYSPACE && spec.getId() != Topology.META)
+        .filter(spec -> !meta.isRemoved(spec.getId()));
   }
 
   private static Optional<String> pick(Stream<GroupSpec> groups, int number) {
