@@ -12,6 +12,9 @@ public final class Levels {
   /** Release 0.2: groups and nodes come and go, and slots move. */
   public static final int V0_2 = 3;
 
+  /** Release 0.3: the cluster repairs and balances itself, and has backups. */
+  public static final int V0_3 = 4;
+
   public static final int NEWEST = V0_2;
 
   private Levels() {}
