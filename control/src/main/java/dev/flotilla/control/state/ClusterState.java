@@ -17,6 +17,7 @@ import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.level.Levels;
 import java.util.Collections;
@@ -38,6 +39,7 @@ public final class ClusterState {
   private final SortedMap<Integer, GroupSpec> specs;
   private final SortedMap<Integer, NodeSpec> nodes;
   private final SortedMap<Integer, Move> moves;
+  private final SortedMap<Integer, HealthMark> health;
 
   /** Computed on demand: most readers never need the ring. */
   private volatile @Nullable SlotTable wanted;
@@ -53,6 +55,7 @@ public final class ClusterState {
     specs = records(StateKeys.SPECS, GroupSpec.parser());
     nodes = records(StateKeys.NODES, NodeSpec.parser());
     moves = records(StateKeys.MOVES, Move.parser());
+    health = records(StateKeys.HEALTH, HealthMark.parser());
   }
 
   /**
@@ -145,6 +148,11 @@ public final class ClusterState {
   /** By the id of the source. */
   public SortedMap<Integer, Move> moves() {
     return moves;
+  }
+
+  /** The nodes that are suspect, dead or degraded, by id. Empty below level 4. */
+  public SortedMap<Integer, HealthMark> health() {
+    return health;
   }
 
   /** The group of that name, unless it is removed. */

@@ -15,6 +15,7 @@ public final class StateKeys {
   public static final String SPECS = PREFIX + "specs/";
   public static final String NODES = PREFIX + "nodes/";
   public static final String MOVES = PREFIX + "moves/";
+  public static final String HEALTH = PREFIX + "health/";
 
   private StateKeys() {}
 }

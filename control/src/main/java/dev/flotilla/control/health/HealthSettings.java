@@ -1,0 +1,50 @@
+package dev.flotilla.control.health;
+
+import java.time.Duration;
+
+/**
+ * All waits of failure detection and scoring.
+ *
+ * @param interval between two reports of a node, and two heartbeats of a balancer
+ * @param window how far back a report looks
+ * @param allowedPause a silence that failure detection adds to the usual one
+ * @param minDeviation the least standard deviation that it assumes of the intervals
+ * @param degradedAfter how long a score must be below 50
+ * @param recoveredAfter how long the score of a degraded node must be above 80
+ * @param deadAfter how long a node must be suspect
+ */
+public record HealthSettings(
+    Duration interval,
+    Duration window,
+    Duration allowedPause,
+    Duration minDeviation,
+    Duration degradedAfter,
+    Duration recoveredAfter,
+    Duration deadAfter) {
+
+  public static final HealthSettings DEFAULT =
+      new HealthSettings(
+          Duration.ofMillis(500),
+          Duration.ofSeconds(10),
+          Duration.ofSeconds(1),
+          Duration.ofMillis(100),
+          Duration.ofSeconds(30),
+          Duration.ofMinutes(5),
+          Duration.ofMinutes(10));
+
+  /** With the waits that operators can set. */
+  public HealthSettings withWaits(
+      Duration degradedAfter, Duration recoveredAfter, Duration deadAfter) {
+    return new HealthSettings(
+        interval, window, allowedPause, minDeviation, degradedAfter, recoveredAfter, deadAfter);
+  }
+
+  long intervalNanos() {
+    return interval.toNanos();
+  }
+
+  /** A link without an answer for this long is silent. */
+  long silenceNanos() {
+    return 3 * intervalNanos();
+  }
+}

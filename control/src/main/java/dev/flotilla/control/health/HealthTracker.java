@@ -1,0 +1,225 @@
+package dev.flotilla.control.health;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.PeerProgress;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.proto.health.v1.HealthMark;
+import dev.flotilla.proto.health.v1.Liveness;
+import dev.flotilla.proto.health.v1.Symptom;
+import dev.flotilla.proto.level.Levels;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+
+/** Decides from the nodes' answers over time which are suspect, dead or degraded. */
+final class HealthTracker {
+  /** Keeps one write to {@code meta} within the limits of a transaction. */
+  private static final int MAX_MARKS_PER_WRITE = 50;
+
+  private final SortedMap<Integer, NodeHistory> nodes = new TreeMap<>();
+  private NodeReports reports = new NodeReports(new TreeMap<>());
+  private Scores scores = new Scores(reports);
+
+  /** The time for which this driver has run. */
+  private long runNanos;
+
+  private long lastCallNanos;
+  private long assessedNanos;
+
+  HealthTracker(long nowNanos) {
+    lastCallNanos = nowNanos;
+  }
+
+  /** While the driver stalls it asks nobody, so that time counts against no node. */
+  private void advance(long nowNanos, HealthSettings settings) {
+    runNanos += Math.min(nowNanos - lastCallNanos, settings.intervalNanos() * 3 / 2);
+    lastCallNanos = nowNanos;
+  }
+
+  void answered(NodeStatus status, long nowNanos, HealthSettings settings) {
+    advance(nowNanos, settings);
+    history(status.getNode(), settings).answered(status, runNanos, settings);
+  }
+
+  private NodeHistory history(int node, HealthSettings settings) {
+    return nodes.computeIfAbsent(node, _ -> new NodeHistory(runNanos, settings));
+  }
+
+  /** Is called once per interval. */
+  void assess(ClusterState state, long nowNanos, HealthSettings settings) {
+    advance(nowNanos, settings);
+    Set<Integer> known = state.addresses().keySet();
+    nodes.keySet().retainAll(known);
+    SortedMap<Integer, NodeStatus> alive = new TreeMap<>();
+    for (int node : known) {
+      NodeHistory history = history(node, settings);
+      history.detect(runNanos, settings);
+      history.report().ifPresent(status -> alive.put(node, status));
+    }
+    reports = new NodeReports(alive);
+    scores = new Scores(reports);
+    Set<Integer> heardByLeaders = heardByLeaders(settings);
+    nodes.forEach((node, history) -> {
+      boolean heard = heardByLeaders.contains(node) || scores.isHeard(node);
+      history.advance(runNanos - assessedNanos, scores.of(node), heard, settings);
+    });
+    assessedNanos = runNanos;
+  }
+
+  private Set<Integer> heardByLeaders(HealthSettings settings) {
+    long recentMillis = TimeUnit.NANOSECONDS.toMillis(settings.silenceNanos());
+    Set<Integer> heard = new TreeSet<>();
+    for (NodeStatus status : reports.nodes().values()) {
+      for (ReplicaStatus replica : status.getReplicasList()) {
+        for (PeerProgress peer : replica.getPeersList()) {
+          // A new leader counts from its election, and has no match until the peer answers.
+          if (peer.getMatchIndex() > 0 && peer.getSinceContactMillis() < recentMillis) {
+            heard.add(peer.getNode());
+          }
+        }
+      }
+    }
+    return heard;
+  }
+
+  /** The newest report of each node that is alive. */
+  NodeReports reports() {
+    return reports;
+  }
+
+  /** A node is degraded only once {@code meta} says so. */
+  HealthView view(ClusterState state, HealthSettings settings) {
+    SortedMap<Integer, NodeHealth> view = new TreeMap<>();
+    nodes.forEach((node, history) -> {
+      HealthMark mark = markOf(node, state);
+      view.put(
+          node,
+          reports.answers(node)
+              ? new NodeHealth(Liveness.LIVENESS_ALIVE, scores.of(node), mark)
+              : new NodeHealth(whileSilent(node, history, mark, settings), Score.SILENT, mark));
+    });
+    return new HealthView(view);
+  }
+
+  private Liveness whileSilent(
+      int node, NodeHistory history, HealthMark mark, HealthSettings settings) {
+    boolean staysDead =
+        mark.getLiveness() == Liveness.LIVENESS_DEAD
+            && history.isSuspect()
+            && !scores.isHeard(node);
+    return staysDead || history.isDead(settings)
+        ? Liveness.LIVENESS_DEAD
+        : Liveness.LIVENESS_SUSPECT;
+  }
+
+  /** The writes that bring the marks in {@code meta} up to date; may be empty. */
+  StateChange marks(ClusterState state, long wallMillis, HealthSettings settings) {
+    StateChange change = new StateChange(state);
+    if (state.level() < Levels.V0_3) {
+      return change;
+    }
+    Set<Integer> degraded = degraded(state, settings);
+    SortedMap<Integer, HealthMark> wanted = new TreeMap<>();
+    state.health().keySet().forEach(node -> wanted.put(node, HealthMark.getDefaultInstance()));
+    view(state, settings)
+        .nodes()
+        .forEach((node, health) -> {
+          HealthMark.Builder mark = health.mark().toBuilder();
+          if (health.isAlive()) {
+            mark.clearLiveness().clearSilentSinceMillis();
+          } else if (history(node, settings).isSuspect()) {
+            mark.setLiveness(health.liveness());
+            if (mark.getSilentSinceMillis() == 0) {
+              mark.setSilentSinceMillis(wallMillis);
+            }
+          }
+          if (!degraded.contains(node)) {
+            mark.clearDegradedSinceMillis().clearSymptom().clearReason();
+          } else if (!health.isDegraded()) {
+            mark.setDegradedSinceMillis(Math.max(1, wallMillis))
+                .setSymptom(health.score().symptom())
+                .setReason(health.score().reason());
+          }
+          wanted.put(node, mark.build());
+        });
+    wanted.entrySet().stream()
+        .filter(each -> !each.getValue().equals(markOf(each.getKey(), state)))
+        .limit(MAX_MARKS_PER_WRITE)
+        .forEach(each -> {
+          if (each.getValue().equals(HealthMark.getDefaultInstance())) {
+            change.delete(StateKeys.HEALTH + each.getKey());
+          } else {
+            change.put(StateKeys.HEALTH + each.getKey(), each.getValue());
+          }
+        });
+    // Otherwise two drivers could each degrade one voter of the same group.
+    return change.requireNoWrites(StateKeys.HEALTH);
+  }
+
+  /** The nodes that should be degraded: the most urgent ones, up to a minority of each group. */
+  private Set<Integer> degraded(ClusterState state, HealthSettings settings) {
+    List<Integer> candidates = new ArrayList<>();
+    nodes.forEach((node, history) -> {
+      boolean isCandidate =
+          isMarked(node, state)
+              ? !history.hasRecovered(settings)
+              : history.isSick(settings) && reports.answers(node) && scores.of(node).isBad();
+      if (isCandidate) {
+        candidates.add(node);
+      }
+    });
+    candidates.sort(
+        Comparator.comparing((Integer node) -> urgency(node, settings))
+            .thenComparing(node -> !isMarked(node, state))
+            .thenComparing(node -> scores.of(node).value()));
+    Set<Integer> degraded = new TreeSet<>();
+    for (int node : candidates) {
+      degraded.add(node);
+      if (!isMinorityOfEachGroup(degraded, state)) {
+        degraded.remove(node);
+      }
+    }
+    return degraded;
+  }
+
+  /** Lower is more urgent. A node that only waits for the end of its recovery gives way. */
+  private int urgency(int node, HealthSettings settings) {
+    Score score = scores.of(node);
+    if (score.symptom() == Symptom.SYMPTOM_NO_BALANCER) {
+      return 0;
+    }
+    return history(node, settings).isLatelyBad() ? 1 : 2;
+  }
+
+  /**
+   * Groups of one or two voters have no minority, and do not keep their nodes from being marked.
+   */
+  private static boolean isMinorityOfEachGroup(Set<Integer> degraded, ClusterState state) {
+    for (int group : state.groups().keySet()) {
+      List<Member> voters = state.members(group).stream().filter(Member::getVoter).toList();
+      long sick = voters.stream().filter(voter -> degraded.contains(voter.getNode())).count();
+      if (sick > Math.max(1, (voters.size() - 1) / 2)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isMarked(int node, ClusterState state) {
+    return markOf(node, state).getDegradedSinceMillis() != 0;
+  }
+
+  private static HealthMark markOf(int node, ClusterState state) {
+    return state.health().getOrDefault(node, HealthMark.getDefaultInstance());
+  }
+}

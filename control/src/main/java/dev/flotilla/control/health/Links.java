@@ -1,0 +1,108 @@
+package dev.flotilla.control.health;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.proto.health.v1.BalancerReport;
+import dev.flotilla.proto.health.v1.HealthReport;
+import dev.flotilla.proto.health.v1.LinkReport;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.ToIntFunction;
+
+/** What the reports of one moment say about each node's links, as measured at either end. */
+final class Links {
+  /** A share of fewer heartbeats is chance. */
+  private static final int MIN_HEARTBEATS = 10;
+
+  private final NodeReports reports;
+
+  /** By node and by its peer; both directions are added up. */
+  private final Map<Integer, Map<Integer, LinkReport>> peers = new TreeMap<>();
+
+  private final Set<Integer> heard = new TreeSet<>();
+
+  /** By node: how many reports of balancers say that they do not reach it. */
+  private final Map<Integer, Integer> complaints = new TreeMap<>();
+
+  private int balancerReports;
+
+  Links(NodeReports reports) {
+    this.reports = reports;
+    reports
+        .nodes()
+        .forEach((node, status) -> {
+          for (LinkReport link : status.getHealth().getLinksList()) {
+            add(node, link.getNode(), link);
+            add(link.getNode(), node, link);
+            if (!link.getSilent() && link.getAnswered() > 0) {
+              heard.add(link.getNode());
+            }
+          }
+          for (BalancerReport balancer : status.getHealth().getBalancersList()) {
+            balancerReports++;
+            balancer
+                .getUnreachableList()
+                .forEach(other -> complaints.merge(other, 1, Integer::sum));
+          }
+        });
+  }
+
+  private void add(int node, int peer, LinkReport link) {
+    peers
+        .computeIfAbsent(node, _ -> new TreeMap<>())
+        .merge(
+            peer,
+            link,
+            (one, other) ->
+                one.toBuilder()
+                    .setAnswered(one.getAnswered() + other.getAnswered())
+                    .setLate(one.getLate() + other.getLate())
+                    .setLost(one.getLost() + other.getLost())
+                    .build());
+  }
+
+  /** Whether the node answers another node's heartbeats. */
+  boolean isHeard(int node) {
+    return heard.contains(node);
+  }
+
+  /** Whether the node runs, and balancers that reach other nodes all fail to reach it. */
+  boolean lacksBalancers(int node) {
+    boolean confirmed =
+        reports.of(node).map(own -> own.getHealth().getHearsNoBalancer()).orElse(isHeard(node));
+    return confirmed && balancerReports > 0 && complaints.getOrDefault(node, 0) == balancerReports;
+  }
+
+  /**
+   * The share of troubled heartbeats that most of a node's links have, to nodes or to balancers.
+   *
+   * @return empty with fewer than two links: either end of one link may be at fault
+   */
+  Optional<Double> share(int node, ToIntFunction<LinkReport> troubled) {
+    HealthReport own =
+        reports
+            .of(node)
+            .map(status -> status.getHealth())
+            .orElse(HealthReport.getDefaultInstance());
+    List<LinkReport> balancers =
+        own.getBalancersList().stream().map(BalancerReport::getLink).toList();
+    return List.of(peers.getOrDefault(node, Map.of()).values(), balancers).stream()
+        .flatMap(links -> ofMost(links, troubled).stream())
+        .max(Double::compare);
+  }
+
+  private static Optional<Double> ofMost(
+      Collection<LinkReport> links, ToIntFunction<LinkReport> troubled) {
+    List<Double> shares =
+        links.stream()
+            .filter(link -> link.getAnswered() >= MIN_HEARTBEATS)
+            .map(link -> troubled.applyAsInt(link) / (double) link.getAnswered())
+            .sorted()
+            .toList();
+    return shares.size() < 2 ? Optional.empty() : Optional.of(shares.get((shares.size() - 1) / 2));
+  }
+}

@@ -1,0 +1,171 @@
+package dev.flotilla.control.health;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.health.v1.HealthReport;
+import dev.flotilla.proto.health.v1.LinkReport;
+import dev.flotilla.proto.health.v1.Symptom;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.DoubleFunction;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * The scores of all nodes, from the reports of one moment.
+ *
+ * <p>Each measure has a limit: a multiple of the other nodes' median, and at least a floor. So a
+ * node is not blamed for what all nodes suffer, nor for being the slowest among fast ones. A
+ * measure scores 100 up to half its limit, 50 at the limit, and 0 at one and a half times the
+ * limit. The worst measure is the node's score.
+ */
+public final class Scores {
+  /** With this share of late timers, a node's other durations say nothing about their causes. */
+  public static final double PAUSED_FLOOR = 0.3;
+
+  private static final double TIMES_THE_MEDIAN = 3;
+
+  private static final Score NO_BALANCER =
+      new Score(0, Symptom.SYMPTOM_NO_BALANCER, "no balancer reaches it, although other nodes do");
+
+  private final NodeReports reports;
+  private final Links links;
+
+  /** In the order of {@link Symptom}. */
+  private final List<Measure> measures = new ArrayList<>();
+
+  public Scores(NodeReports reports) {
+    this.reports = reports;
+    this.links = new Links(reports);
+    measure(
+        Symptom.SYMPTOM_GC_PAUSES,
+        0.25,
+        reported(HealthReport::getGcShare),
+        share -> "garbage collection pauses it " + percent(share) + " of the time");
+    measure(
+        Symptom.SYMPTOM_PROCESS_PAUSES,
+        PAUSED_FLOOR,
+        reported(HealthReport::getPausedShare),
+        share -> "its process is paused or gets no CPU " + percent(share) + " of the time");
+    measure(
+        Symptom.SYMPTOM_PACKET_LOSS,
+        0.015,
+        status -> links.share(status.getNode(), LinkReport::getLost),
+        share -> "its network loses packets: " + percent(share) + " of its heartbeats are resent");
+    measure(
+        Symptom.SYMPTOM_SLOW_FSYNC,
+        100_000,
+        reported(HealthReport::getFsyncP99Micros).andThen(p99 -> p99.filter(micros -> micros > 0)),
+        micros -> "its disk is slow: one fsync in a hundred takes " + (long) micros / 1000 + " ms");
+    measure(
+        Symptom.SYMPTOM_LATE_HEARTBEATS,
+        0.25,
+        status -> links.share(status.getNode(), LinkReport::getLate),
+        share -> "it answers " + percent(share) + " of its heartbeats late");
+    measure(
+        Symptom.SYMPTOM_APPLY_LAG,
+        2_000,
+        Scores::applyLag,
+        entries -> "it has " + (long) entries + " committed entries left to apply");
+    // The floor keeps this score at 50 or more: load follows the leader, wherever that goes.
+    measure(
+        Symptom.SYMPTOM_BUSY_LOOP,
+        1,
+        reported(HealthReport::getLoopUtilization),
+        share -> "its loop is busy " + percent(share) + " of the time");
+  }
+
+  public Score of(int node) {
+    if (links.lacksBalancers(node)) {
+      return NO_BALANCER;
+    }
+    if (!reports.answers(node)) {
+      return Score.SILENT;
+    }
+    List<Score> scores = measures.stream().map(measure -> measure.score(node)).toList();
+    Score worst = scores.stream().min(Comparator.comparingInt(Score::value)).orElseThrow();
+    // A paused process also has slow fsyncs and late heartbeats, so the first cause is named.
+    Score cause = scores.stream().filter(Score::isBad).findFirst().orElse(worst);
+    return new Score(worst.value(), cause.symptom(), cause.reason());
+  }
+
+  /** Whether the node answers another node's heartbeats. */
+  boolean isHeard(int node) {
+    return links.isHeard(node);
+  }
+
+  private void measure(
+      Symptom symptom,
+      double floor,
+      Function<NodeStatus, Optional<Double>> reading,
+      DoubleFunction<String> reason) {
+    Map<Integer, Double> values = new TreeMap<>();
+    reports
+        .nodes()
+        .forEach((node, status) -> reading.apply(status).ifPresent(it -> values.put(node, it)));
+    measures.add(new Measure(symptom, floor, values, reason));
+  }
+
+  private static Function<NodeStatus, Optional<Double>> reported(
+      ToDoubleFunction<HealthReport> field) {
+    return status ->
+        status.hasHealth()
+            ? Optional.of(field.applyAsDouble(status.getHealth()))
+            : Optional.empty();
+  }
+
+  private static Optional<Double> applyLag(NodeStatus status) {
+    return status.getReplicasList().stream()
+        .filter(it -> it.getRole() == Role.ROLE_LEADER || it.getRole() == Role.ROLE_FOLLOWER)
+        .map(replica -> (double) Math.max(0, replica.getCommitIndex() - replica.getAppliedIndex()))
+        .max(Double::compare);
+  }
+
+  private static String percent(double share) {
+    return String.format(Locale.ROOT, "%.0f %%", 100 * share);
+  }
+
+  private static final class Measure {
+    private final Symptom symptom;
+    private final double floor;
+    private final Map<Integer, Double> values;
+    private final double[] ascending;
+    private final DoubleFunction<String> reason;
+
+    Measure(
+        Symptom symptom, double floor, Map<Integer, Double> values, DoubleFunction<String> reason) {
+      this.symptom = symptom;
+      this.floor = floor;
+      this.values = values;
+      this.reason = reason;
+      ascending = values.values().stream().mapToDouble(Double::doubleValue).sorted().toArray();
+    }
+
+    Score score(int node) {
+      Double value = values.get(node);
+      if (value == null || ascending.length < 2) {
+        return Score.PERFECT;
+      }
+      double limit = Math.max(floor, TIMES_THE_MEDIAN * medianWithout(value));
+      int score = Math.clamp(Math.round(150 - 100 * value / limit), 0, 100);
+      return score == 100 ? Score.PERFECT : new Score(score, symptom, reason.apply(value));
+    }
+
+    private double medianWithout(double own) {
+      int skipped = Arrays.binarySearch(ascending, own);
+      int others = ascending.length - 1;
+      int lower = (others - 1) / 2;
+      int upper = others / 2;
+      return (ascending[lower < skipped ? lower : lower + 1]
+              + ascending[upper < skipped ? upper : upper + 1])
+          / 2;
+    }
+  }
+}
