@@ -29,7 +29,8 @@ import java.util.TreeMap;
  */
 public record Genesis(
     Layout layout, List<RingGroup> ring, Settings settings, List<NodeSpec> nodes) {
-  private static final ClusterLevel LEVEL = ClusterLevel.newBuilder().setLevel(Levels.V0_2).build();
+  private static final ClusterLevel LEVEL =
+      ClusterLevel.newBuilder().setLevel(Levels.NEWEST).build();
 
   /** Writes the state of a new cluster, unless there is one. */
   public MetaTransaction found() {
@@ -55,12 +56,17 @@ public record Genesis(
   }
 
   /**
-   * Raises a cluster of level 2, which has a table and members only, to level 3.
+   * Raises a cluster to the newest level. Only one of level 2, which has a table and members and
+   * nothing else, takes anything from the file.
    *
    * @throws IllegalArgumentException when the weights do not give the stored table, so that slots
    *     would move although nobody has asked for it
    */
   public StateChange upgrade(ClusterState old) {
+    if (old.level() >= Levels.V0_2) {
+      return new StateChange(old)
+          .put(LEVEL.toBuilder().setMovesAllowed(old.movesAllowed()).build());
+    }
     if (!Ring.table(ring, 1).owners().equals(old.slots().owners())) {
       throw new IllegalArgumentException(
           "the groups and weights of the cluster file are not those that the cluster was founded"

@@ -37,7 +37,7 @@ public final class Finalization {
   private final Genesis genesis;
 
   /**
-   * @param genesis what the cluster file says; the earlier release kept no weights in {@code meta}
+   * @param genesis what the cluster file says; release 0.1 kept no weights in {@code meta}
    */
   public Finalization(StateStore store, Folders folders, Genesis genesis) {
     this.store = store;
@@ -46,7 +46,7 @@ public final class Finalization {
   }
 
   /**
-   * @param force whether balancers of release 0.1 may be connected
+   * @param force whether balancers of an earlier release may be connected
    * @return fails when {@code meta} does not answer
    */
   public CompletableFuture<Result> run(UpgradeReport report, boolean force) {

@@ -11,7 +11,7 @@ import java.util.function.Function;
 
 /** Which release each process of a cluster runs, by what its nodes report. */
 public record UpgradeReport(ClusterView view) {
-  /** Whether the node belongs to a group. Other nodes have no part in an upgrade. */
+  /** Whether the node belongs to a group. Other nodes may be down during an upgrade. */
   public boolean isMember(ClusterView.Node node) {
     return view.groups().stream().anyMatch(group -> group.member(node.id()).isPresent());
   }
@@ -62,13 +62,17 @@ public record UpgradeReport(ClusterView view) {
   /**
    * What keeps the cluster from being finalized; empty when nothing does.
    *
-   * @param force whether balancers of release 0.1 may be connected
+   * @param force whether balancers of an earlier release may be connected
    */
   public List<String> obstacles(boolean force) {
     List<String> obstacles = new ArrayList<>();
     for (ClusterView.Node node : view.nodes()) {
-      if (isMember(node) && !isUpToDate(node)) {
-        obstacles.add(node.name() + (node.answers() ? " runs release 0.1" : " does not answer"));
+      // From level 3 on, a node without replicas may get some at any time.
+      boolean needed = isMember(node) || (node.answers() && level() >= Levels.V0_2);
+      if (needed && !isUpToDate(node)) {
+        obstacles.add(
+            node.name()
+                + (node.answers() ? runs(node.status().getNewestLevel()) : " does not answer"));
       }
     }
     // Only a leader is sure to know all members.
@@ -81,10 +85,17 @@ public record UpgradeReport(ClusterView view) {
     }
     if (!force) {
       oldBalancers()
-          .forEach(
-              each -> obstacles.add("the balancer at " + each.getAddress() + " runs release 0.1"));
+          .forEach(each ->
+              obstacles.add(
+                  "the balancer at "
+                      + each.getAddress()
+                      + runs(each.getProgram().getNewestLevel())));
     }
     return obstacles;
+  }
+
+  private static String runs(int newestLevel) {
+    return " runs release " + Levels.release(newestLevel);
   }
 
   private <T> List<T> longest(Function<NodeStatus, List<T>> list) {

@@ -21,6 +21,7 @@ import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Settings;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +66,7 @@ final class FinalizationTest implements StateStore {
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(run(false)).isEqualTo(new Finalization.Done(false));
     assertThat(steps).containsExactly("n1", "n3", "n2", "meta");
-    assertThat(state.level()).isEqualTo(3);
+    assertThat(state.level()).isEqualTo(4);
     assertThat(state.movesAllowed()).isFalse();
   }
 
@@ -76,6 +77,41 @@ final class FinalizationTest implements StateStore {
     assertThat(run(true))
         .isEqualTo(new Finalization.Refused(List.of("n2 runs release 0.1", "n3 does not answer")));
     assertThat(steps).isEmpty();
+  }
+
+  @Test
+  void fromLevel3OnlyTheLevelChangesWhateverTheFileSays() {
+    atLevel3();
+    ClusterState before = state;
+    ringInFile = List.of(new RingGroup(1, "g1", 2), RING.getLast());
+
+    assertThat(run(false)).isEqualTo(new Finalization.Done(true));
+
+    assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
+    assertThat(state.level()).isEqualTo(4);
+    assertThat(state.movesAllowed()).isTrue();
+    assertThat(state.specs()).isEqualTo(before.specs());
+  }
+
+  @Test
+  void processesOfRelease02AreNamedAsSuch() {
+    atLevel3();
+    nodes.get(2).setNewestLevel(3);
+    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(3);
+
+    assertThat(run(false))
+        .isEqualTo(
+            new Finalization.Refused(
+                List.of("n2 runs release 0.2", "the balancer at b:9 runs release 0.2")));
+    assertThat(steps).isEmpty();
+  }
+
+  private void atLevel3() {
+    state =
+        new StateChange(genesis(RING).state())
+            .put(ClusterLevel.newBuilder().setLevel(3).setMovesAllowed(true).build())
+            .result();
+    nodes.values().forEach(node -> node.setFormat(3).setLevel(3));
   }
 
   @Test
@@ -163,7 +199,7 @@ final class FinalizationTest implements StateStore {
             .setNode(id)
             .setName("n" + id)
             .setCluster("c")
-            .setNewestLevel(3)
+            .setNewestLevel(4)
             .setFormat(2)
             .setLevel(2);
     for (RingGroup group : RING) {

@@ -48,7 +48,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   @Parameters(paramLabel = "finalize", arity = "0..1", description = "Raises the cluster's level.")
   private @Nullable String action;
 
-  @Option(names = "--force", description = "Finalizes although a balancer runs release 0.1.")
+  @Option(names = "--force", description = "Finalizes although a balancer runs an earlier release.")
   private boolean force;
 
   private final Terminal terminal;

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterConnection implements AutoCloseable {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After one node has answered with less than the newest level, the others get this long. */
+  /** After one node has answered with a level below 3, the others get this long. */
   private static final long GRACE_MILLIS = 250;
 
   private final ClusterConfig file;

@@ -28,7 +28,7 @@ public final class ClusterUpgrade {
   /**
    * Raises the cluster to the newest level, and waits for its nodes to learn that.
    *
-   * @param force whether balancers of release 0.1 may be connected
+   * @param force whether balancers of an earlier release may be connected
    * @return false if it had that level before
    * @throws CommandFailure when the cluster does not have the newest level afterwards
    */

@@ -148,10 +148,15 @@ public final class DataDirectory {
    * itself turns it away, once there is no way back.
    */
   private static String text(ClusterConfig config) {
-    Set<Integer> formats = formats(config);
-    return formats.contains(Levels.V0_1) && !formats.contains(Levels.NEWEST)
+    // Folders that are new or still to be migrated get the newest format.
+    int format =
+        formats(config).stream()
+            .filter(found -> found >= Levels.V0_1)
+            .max(Integer::compare)
+            .orElse(Levels.NEWEST);
+    return format == Levels.V0_1
         ? ClusterYaml.write(config)
-        : ClusterYaml.writeWithFormat(config);
+        : ClusterYaml.writeWithFormat(config, format);
   }
 
   /** Brings the file's {@code format} in line with the nodes' folders, after an upgrade. */

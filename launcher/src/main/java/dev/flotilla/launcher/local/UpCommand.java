@@ -36,9 +36,11 @@ import dev.flotilla.server.node.ProcessTerminator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -303,8 +305,11 @@ public final class UpCommand implements Callable<Integer> {
   /** All processes of the directory run this version, so none needs the way back. */
   private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness found)
       throws IOException, InterruptedException {
-    if ((config.bootstrap() && !DataDirectory.formats(config).contains(Levels.V0_1))
-        || new UpgradeReport(found.view()).level() >= Levels.NEWEST) {
+    boolean isNew =
+        config.bootstrap()
+            && Collections.disjoint(
+                DataDirectory.formats(config), Set.of(Levels.V0_1, Levels.V0_2));
+    if (isNew || new UpgradeReport(found.view()).level() >= Levels.NEWEST) {
       return;
     }
     try (ClusterConnection cluster = new ClusterConnection(config, UPGRADE_TIMEOUT, false)) {

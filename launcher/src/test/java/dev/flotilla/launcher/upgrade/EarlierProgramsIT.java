@@ -35,7 +35,7 @@ final class EarlierProgramsIT {
       "up", "--groups", "2", "--nodes", "3", "--base-port", "" + base, "--data-dir", data.toString()
     };
     startAndStop(up);
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 3 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 4 ");
 
     var before = RecordedData.checksums(data);
     for (Release earlier : List.of(Release.ofFormat2(), Release.ofFormat1())) {

@@ -122,8 +122,8 @@ final class RollingUpgradeIT {
 
     assertThat(run(0, "upgrade", "finalize")).contains("Finalized");
     assertThat(run(0, "upgrade", "finalize")).contains("already");
-    assertThat(report().findValuesAsString("format")).containsOnly("3");
-    assertThat(report().path("level").asInt()).isEqualTo(3);
+    assertThat(report().findValuesAsString("format")).containsOnly("4");
+    assertThat(report().path("level").asInt()).isEqualTo(4);
   }
 
   private void startClient(String name, Release release) throws IOException {

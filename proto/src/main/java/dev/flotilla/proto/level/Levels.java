@@ -15,7 +15,16 @@ public final class Levels {
   /** Release 0.3: the cluster repairs and balances itself, and has backups. */
   public static final int V0_3 = 4;
 
-  public static final int NEWEST = V0_2;
+  public static final int NEWEST = V0_3;
 
   private Levels() {}
+
+  /**
+   * The release that brought a level, as in {@code 0.2}.
+   *
+   * @param level 0 for a process of release 0.1, which reports none
+   */
+  public static String release(int level) {
+    return "0." + (Math.max(V0_1, level) - 1);
+  }
 }

@@ -118,7 +118,7 @@ final class NodeIdentityFileTest {
 
   @Test
   void foldersOfOtherFormatsAreRefusedAsSuchAndNotChanged() throws IOException {
-    for (String firstLine : List.of("flotilla-node 2", "flotilla-node 4 (of a newer one)")) {
+    for (String firstLine : List.of("flotilla-node 2", "flotilla-node 99 (of a newer one)")) {
       String text = firstLine + "\ncluster c1\nnode 3\nincarnation 5\nstate ready\n";
       text += "crc32c %08x\n".formatted(DiskFiles.crc32c(UTF_8.encode(text)));
       DiskFiles.writeAtomically(disk, "IDENTITY", UTF_8.encode(text));

@@ -33,6 +33,22 @@ final class HandshakeTest {
   }
 
   @Test
+  void release02IsAcceptedUntilTheClusterHasLevel4() throws IOException {
+    handshake.level().raiseLevel(3);
+    Hello old =
+        new Handshake(2, 9, "shop")
+            .greeting(1).toBuilder().setProtocolVersion(3).setNewestVersion(3).build();
+
+    handshake.level().raiseFormat(4);
+    assertThat(handshake.greeting(2).getProtocolVersion()).isEqualTo(3);
+    assertThat(handshake.accept(old, 2)).isEmpty();
+
+    handshake.level().raiseLevel(4);
+    assertThat(handshake.accept(old, 2))
+        .contains("node 2 speaks protocol version 3, node 1 version 4");
+  }
+
+  @Test
   void aNodeLearnsTheLevelFromItsOwnClusterOnly() throws IOException {
     Handshake ahead = new Handshake(2, 9, "shop");
     ahead.level().raiseLevel(3);
@@ -40,7 +56,8 @@ final class HandshakeTest {
 
     Hello greeting = ahead.greeting(1);
     assertThat(handshake.accept(greeting.toBuilder().setClusterId("bank").build(), 2)).isPresent();
-    assertThat(handshake.accept(greeting.toBuilder().setProtocolVersion(4).build(), 2)).isPresent();
+    assertThat(handshake.accept(greeting.toBuilder().setProtocolVersion(99).build(), 2))
+        .isPresent();
     assertThat(handshake.level().format()).isEqualTo(2);
 
     assertThat(handshake.accept(greeting, 2)).isEmpty();

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
@@ -88,7 +89,9 @@ public final class ClusterYaml {
   /** The key {@code format} sets nothing. It keeps earlier releases from using the file. */
   private static void checkFormat(YamlTree file) {
     JsonNode format = file.root().remove("format");
-    if (format != null && !format.asString("").equals(Integer.toString(Levels.NEWEST))) {
+    if (format != null
+        && IntStream.rangeClosed(Levels.V0_2, Levels.NEWEST)
+            .noneMatch(known -> format.asString("").equals(Integer.toString(known)))) {
       throw new ConfigException(
           file.originOf(format, file.name()),
           "format: this version has format %d; start the version that wrote this file"
@@ -120,12 +123,11 @@ public final class ClusterYaml {
         .bind(type, Function.identity());
   }
 
-  /** The text for a cluster whose data earlier releases must not touch. */
-  public static String writeWithFormat(ClusterConfig config) {
+  /** The text for a cluster whose data releases before that format must not touch. */
+  public static String writeWithFormat(ClusterConfig config, int format) {
     return write(config)
-        + "# Keep this line: the data beside this file needs Flotilla 0.2 or newer.\nformat: "
-        + Levels.NEWEST
-        + "\n";
+        + "# Keep this line: the data beside this file needs Flotilla %s or newer.\nformat: %d\n"
+            .formatted(Levels.release(format), format);
   }
 
   /** The file's text. Parsing it returns the same configuration. */

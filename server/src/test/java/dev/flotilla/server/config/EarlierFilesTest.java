@@ -53,8 +53,9 @@ final class EarlierFilesTest {
   @Test
   void aFileOfALaterFormatIsRefused() {
     ClusterConfig config = parse(CLUSTER);
-    assertThat(parse(ClusterYaml.writeWithFormat(config))).isEqualTo(config);
-    assertThatThrownBy(() -> parse(CLUSTER + "format: 4"))
+    assertThat(parse(ClusterYaml.writeWithFormat(config, 3))).isEqualTo(config);
+    assertThat(parse(ClusterYaml.writeWithFormat(config, 4))).isEqualTo(config);
+    assertThatThrownBy(() -> parse(CLUSTER + "format: 99"))
         .hasMessageContaining("start the version that wrote this file");
   }
 }
