@@ -33,6 +33,8 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     CLIENT,
     /** Reads status and metrics. */
     MONITOR,
+    /** The backup agent: reads all data as checkpoints and logs, and writes no key. */
+    BACKUP,
     /** Calls balancers only, which check the user's permissions. */
     USER;
 
