@@ -56,7 +56,7 @@ public final class CertificateCheck {
             case CLIENT -> Set.of(AccessRules.EVERY_KEY);
             case MONITOR -> Set.of(AccessRules.MONITOR);
             case USER -> Set.of();
-            case NODE, BALANCER -> null;
+            case BACKUP, NODE, BALANCER -> null;
           };
       if (roles != null) {
         return new Principal(identity.name(), roles, ByteString.EMPTY);
