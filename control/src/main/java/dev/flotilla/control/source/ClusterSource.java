@@ -23,13 +23,14 @@ public interface ClusterSource extends AutoCloseable {
   RecordReply record() throws SourceException;
 
   /**
-   * Becomes the cluster's one writer of backups.
+   * Becomes the one writer of a target. From now on the nodes keep the entries that it lacks.
    *
+   * @param target its name, at most 1,024 characters
    * @param name tells an operator who has the lease
    * @param ttl how long the lease lasts without a renewal, from a second to ten minutes
    * @throws SourceException {@code LEASE_TAKEN} at once, naming the other writer
    */
-  WriterLease acquire(String name, Duration ttl) throws SourceException;
+  WriterLease acquire(String target, String name, Duration ttl) throws SourceException;
 
   /** Takes a cut that begins after this call. Pauses longer after each void one. */
   Cut cut() throws SourceException;

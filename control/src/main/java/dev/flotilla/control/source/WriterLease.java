@@ -4,7 +4,7 @@ import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.RecordReply;
 
-/** The right to write backups of a cluster. It renews itself until it is closed. Thread-safe. */
+/** The right to write to a target. It renews itself until it is closed. Thread-safe. */
 public interface WriterLease extends AutoCloseable {
 
   /** The record when the lease was taken, with the generation and the last writer's progress. */
