@@ -25,6 +25,7 @@
     <module>raft-node</module>
     <module>kv-fsm</module>
     <module>control</module>
+    <module>backup</module>
     <module>load-balancer</module>
     <module>server</module>
     <module>simulation</module>
@@ -131,6 +132,11 @@
       <dependency>
         <groupId>dev.flotilla</groupId>
         <artifactId>flotilla-control</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

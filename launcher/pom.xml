@@ -20,6 +20,10 @@
       <artifactId>flotilla-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-backup</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

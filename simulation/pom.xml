@@ -27,6 +27,10 @@
       <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-control</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-backup</artifactId>
+    </dependency>
     <!-- Logback keeps the simulated nodes' log lines for the report of a failure. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>

@@ -1,0 +1,121 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.SegmentName;
+import dev.flotilla.backup.target.Target;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.archive.v1.ChainExtent;
+import dev.flotilla.proto.archive.v1.Inventory;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+
+/**
+ * What a target holds of one history of a cluster, as one listing found it.
+ *
+ * @param inventory the default instance when it cannot be read
+ * @param backups those with a readable manifest, oldest first
+ * @param chains by name, which sorts them by age
+ * @param objects everything in the generation's folder
+ * @param problems with the inventory and the manifests
+ */
+public record Generation(
+    String name,
+    Inventory inventory,
+    List<BackupManifest> backups,
+    SortedMap<String, LogChainListing> chains,
+    List<Target.Listed> objects,
+    List<ArchiveException> problems) {
+
+  /** The cluster's name; empty when no object that has it can be read. */
+  public String cluster() {
+    return backups.isEmpty() ? inventory.getCluster() : backups.getLast().getCluster();
+  }
+
+  public long storedBytes() {
+    return objects.stream().mapToLong(Target.Listed::size).sum();
+  }
+
+  public LogChainListing chain(String chain) {
+    return chains.getOrDefault(chain, LogChainListing.EMPTY);
+  }
+
+  /** The segments that continue a backup, up to the first that is missing. */
+  public List<StoredSegment> logAfter(BackupManifest backup) {
+    return chain(backup.getChain()).from(backup.getNextSequence());
+  }
+
+  /** The segment whose absence ends the log after a backup too early, if there is one. */
+  public Optional<ArchiveException> missingAfter(BackupManifest backup) {
+    if (backup.getChain().isEmpty()) {
+      return Optional.empty();
+    }
+    LogChainListing chain = chain(backup.getChain());
+    long recorded =
+        inventory.getChainsList().stream()
+            .filter(extent -> extent.getChain().equals(backup.getChain()))
+            .mapToLong(ChainExtent::getLastSequence)
+            .sum();
+    long absent = chain.firstAbsent(backup.getNextSequence());
+    return absent > Math.max(recorded, chain.lastSequence())
+        ? Optional.empty()
+        : Optional.of(
+            ArchiveException.missing(SegmentName.describe(name, backup.getChain(), absent)));
+  }
+
+  /** The {@link #problems}, and the segments that are missing after a backup. */
+  public List<ArchiveException> allProblems() {
+    Map<String, ArchiveException> all = new LinkedHashMap<>();
+    Stream.concat(problems.stream(), backups.stream().flatMap(it -> missingAfter(it).stream()))
+        .forEach(problem -> all.putIfAbsent(String.valueOf(problem.getMessage()), problem));
+    return List.copyOf(all.values());
+  }
+
+  /** The times that can be restored from one backup, oldest first. */
+  public List<RestorableRange> ranges(BackupManifest backup) {
+    List<RestorableRange> ranges = new ArrayList<>();
+    long from = backup.getCut().getMillis();
+    long to = from;
+    for (StoredSegment segment : logAfter(backup)) {
+      SegmentName name = segment.name();
+      if (name.lastCutMillis() > to) {
+        if (name.firstCutMillis() - to > RestorableRange.MAX_CUT_DISTANCE_MILLIS) {
+          ranges.add(new RestorableRange(from, to));
+          from = name.firstCutMillis();
+        }
+        to = name.lastCutMillis();
+      }
+    }
+    ranges.add(new RestorableRange(from, to));
+    return ranges;
+  }
+
+  /** The times that can be restored, oldest first. Between two of them is a gap. */
+  public List<RestorableRange> ranges() {
+    List<RestorableRange> all = new ArrayList<>();
+    backups.forEach(backup -> all.addAll(ranges(backup)));
+    all.sort(Comparator.comparingLong(RestorableRange::fromMillis));
+    List<RestorableRange> merged = new ArrayList<>();
+    for (RestorableRange range : all) {
+      if (!merged.isEmpty() && range.fromMillis() <= merged.getLast().toMillis()) {
+        RestorableRange last = merged.removeLast();
+        merged.add(
+            new RestorableRange(last.fromMillis(), Math.max(last.toMillis(), range.toMillis())));
+      } else {
+        merged.add(range);
+      }
+    }
+    return merged;
+  }
+
+  /** The label of the newest cut that can be restored; 0 = there is none. */
+  public long newestMillis() {
+    List<RestorableRange> ranges = ranges();
+    return ranges.isEmpty() ? 0 : ranges.getLast().toMillis();
+  }
+}

@@ -1,0 +1,97 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.format.SegmentName;
+import dev.flotilla.backup.target.Target;
+import dev.flotilla.proto.archive.v1.ArchivedFile;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.archive.v1.GroupBackup;
+import dev.flotilla.proto.archive.v1.Inventory;
+import dev.flotilla.proto.archive.v1.ObjectReference;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/** Lists a generation's folder, and reads its inventory and manifests. */
+final class GenerationReader {
+  private static final Pattern FILE_NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]{0,199}");
+
+  private GenerationReader() {}
+
+  static Generation read(ObjectStore store, String name) throws ArchiveException {
+    List<ArchiveException> problems = new ArrayList<>();
+    // Before the listing, so that the listing has everything that the inventory names.
+    Inventory inventory = Inventory.getDefaultInstance();
+    try {
+      inventory = store.get(ObjectNames.inventory(name), Inventory.parser());
+    } catch (ArchiveException e) {
+      note(e, problems);
+    }
+    List<Target.Listed> objects = store.list(name + "/");
+    if (objects.isEmpty()) {
+      problems.clear();
+    }
+    String folder = ObjectNames.backups(name);
+    SortedSet<String> ids = new TreeSet<>(inventory.getBackupsList());
+    objects.stream()
+        .filter(object -> object.name().startsWith(folder))
+        .forEach(object -> ids.add(object.name().substring(folder.length())));
+    ids.removeIf(id -> !ObjectNames.BACKUP_ID.matcher(id).matches());
+    List<BackupManifest> backups = new ArrayList<>();
+    for (String id : ids) {
+      try {
+        backups.add(checked(folder + id, store.get(folder + id, BackupManifest.parser())));
+      } catch (ArchiveException e) {
+        note(e, problems);
+      }
+    }
+    return new Generation(name, inventory, backups, chains(objects), objects, problems);
+  }
+
+  static SortedMap<String, LogChainListing> chains(List<Target.Listed> objects) {
+    SortedMap<String, List<StoredSegment>> listed = new TreeMap<>();
+    for (Target.Listed object : objects) {
+      SegmentName.parse(object.name())
+          .ifPresent(name ->
+              listed
+                  .computeIfAbsent(name.chain(), _ -> new ArrayList<>())
+                  .add(new StoredSegment(name, object.size())));
+    }
+    SortedMap<String, LogChainListing> chains = new TreeMap<>();
+    listed.forEach((chain, segments) -> chains.put(chain, LogChainListing.of(segments)));
+    return chains;
+  }
+
+  private static void note(ArchiveException e, List<ArchiveException> problems)
+      throws ArchiveException {
+    if (!e.concernsOneObject()) {
+      throw e;
+    }
+    problems.add(e);
+  }
+
+  /** A manifest's names become paths, so they must not lead anywhere else. */
+  private static BackupManifest checked(String object, BackupManifest manifest)
+      throws ArchiveException {
+    for (GroupBackup group : manifest.getGroupsList()) {
+      List<ObjectReference> references = new ArrayList<>(group.getLogList());
+      for (ArchivedFile file : group.getFilesList()) {
+        if (!FILE_NAME.matcher(file.getName()).matches()) {
+          throw ArchiveException.damaged(object, "it has an invalid file name");
+        }
+        references.addAll(file.getPartsList());
+      }
+      if (!references.stream()
+          .allMatch(part -> ObjectNames.HASH.matcher(part.getName()).matches())) {
+        throw ArchiveException.damaged(object, "it has an invalid object name");
+      }
+    }
+    return manifest;
+  }
+}

@@ -1,0 +1,69 @@
+package dev.flotilla.backup.archive;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+
+/**
+ * Works on a few items at once, and hands over the results in order. The width bounds the memory.
+ *
+ * @param width how many items are begun and not yet handed over
+ */
+public record ParallelWork(Executor executor, int width) {
+  /** One item after the other, on the caller's thread. */
+  public static final ParallelWork SERIAL = new ParallelWork(Runnable::run, 1);
+
+  /** Runs on the executor. */
+  public interface Task<I, R> {
+    R run(I item) throws IOException;
+  }
+
+  /** Runs on the caller's thread. */
+  public interface Receiver<I, R> {
+    void accept(I item, R result) throws IOException;
+  }
+
+  /** Ends at the first failure. No task is still running when it returns or throws. */
+  public <I, R> void forEach(List<I> items, Task<I, R> task, Receiver<I, R> receiver)
+      throws IOException {
+    Deque<CompletableFuture<R>> running = new ArrayDeque<>();
+    int begun = 0;
+    try {
+      for (I item : items) {
+        while (begun < items.size() && running.size() < width) {
+          I next = items.get(begun++);
+          running.add(CompletableFuture.supplyAsync(() -> unchecked(task, next), executor));
+        }
+        receiver.accept(item, await(running.remove()));
+      }
+    } finally {
+      running.forEach(future -> future.handle((_, _) -> true).join());
+    }
+  }
+
+  private static <I, R> R unchecked(Task<I, R> task, I item) {
+    try {
+      return task.run(item);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static <R> R await(CompletableFuture<R> future) throws IOException {
+    try {
+      return future.join();
+    } catch (CompletionException e) {
+      switch (e.getCause()) {
+        case UncheckedIOException io -> throw io.getCause();
+        case RuntimeException bug -> throw bug;
+        case Error error -> throw error;
+        case null, default -> throw e;
+      }
+    }
+  }
+}

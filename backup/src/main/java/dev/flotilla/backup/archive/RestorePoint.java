@@ -1,0 +1,58 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.archive.v1.ArchivedFile;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.archive.v1.CutPosition;
+import dev.flotilla.proto.archive.v1.GroupBackup;
+import dev.flotilla.proto.archive.v1.ObjectReference;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a restore reads: a backup, and the log after it up to one position of each group.
+ *
+ * @param cut where each group's log ends. At the end of an archive the positions are not of one
+ *     instant, and the label is that of the last real cut before them
+ * @param consistent whether the positions are a real cut
+ * @param segments of the log after the backup, in order
+ */
+public record RestorePoint(
+    String generation,
+    BackupManifest backup,
+    ArchivedCut cut,
+    boolean consistent,
+    List<StoredSegment> segments) {
+
+  /** The groups that exist at this point, {@code meta} included, with their checkpoints. */
+  public List<GroupBackup> groups() {
+    return backup.getGroupsList().stream().filter(g -> position(g.getGroup()).isPresent()).toList();
+  }
+
+  /** The last entry of a group at this point; empty when the group does not exist then. */
+  public Optional<CutPosition> position(int group) {
+    return cut.getPositionsList().stream().filter(at -> at.getGroup() == group).findFirst();
+  }
+
+  /** What {@link Archive#fetchCheckpoint} counts for all groups. */
+  public long checkpointBytes() {
+    return groups().stream().mapToLong(RestorePoint::checkpointBytes).sum();
+  }
+
+  public static long checkpointBytes(GroupBackup group) {
+    return group.getFilesList().stream()
+        .map(ArchivedFile::getPartsList)
+        .flatMap(List::stream)
+        .mapToLong(ObjectReference::getSize)
+        .sum();
+  }
+
+  /** What {@link Archive#readLog} counts when it reads all groups at once. */
+  public long logBytes() {
+    return segments.stream().mapToLong(StoredSegment::size).sum()
+        + groups().stream()
+            .flatMap(group -> group.getLogList().stream())
+            .mapToLong(ObjectReference::getSize)
+            .sum();
+  }
+}

@@ -1,0 +1,52 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ArchiveException.Reason;
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.format.SegmentName;
+import dev.flotilla.proto.archive.v1.LogSegment;
+import dev.flotilla.proto.level.Levels;
+import java.util.List;
+
+/** Reads segments while the service may merge them. */
+final class SegmentReader {
+  private SegmentReader() {}
+
+  /** The segment, or the merged one that has replaced it and so has other rounds too. */
+  static LogSegment read(ObjectStore store, SegmentName name) throws ArchiveException {
+    try {
+      return readExactly(store, name);
+    } catch (ArchiveException e) {
+      if (e.reason() != Reason.MISSING) {
+        throw e;
+      }
+      List<StoredSegment> now =
+          GenerationReader.chains(
+                  store.list(ObjectNames.log(name.generation()) + name.chain() + "/"))
+              .getOrDefault(name.chain(), LogChainListing.EMPTY)
+              .from(name.first());
+      if (now.isEmpty() || now.getFirst().name().last() < name.last()) {
+        throw e;
+      }
+      return readExactly(store, now.getFirst().name());
+    }
+  }
+
+  private static LogSegment readExactly(ObjectStore store, SegmentName name)
+      throws ArchiveException {
+    LogSegment segment = store.get(name.object(), LogSegment.parser());
+    checkLevel(name.object(), segment.getLevel());
+    return segment;
+  }
+
+  /** A cluster of a later level may have logged commands that this release does not know. */
+  static void checkLevel(String object, int level) throws ArchiveException {
+    if (level > Levels.NEWEST) {
+      throw new ArchiveException(
+          Reason.VERSION,
+          "%s is of a cluster at level %d, and this release knows only levels up to %d. Use the release that wrote it, or a later one"
+              .formatted(object, level, Levels.NEWEST));
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package dev.flotilla.backup.format;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/** The names of a target's objects, apart from {@link SegmentName}. */
+public final class ObjectNames {
+  public static final Pattern GENERATION = Pattern.compile("[0-9]{8}-[0-9a-f]{16}");
+  public static final Pattern BACKUP_ID = Pattern.compile("[0-9]{8}-[0-9]{6}-[0-9]{3}");
+  public static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
+
+  private static final DateTimeFormatter ID =
+      DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private ObjectNames() {}
+
+  /** A generation's name: the day of its first backup, and a random number. */
+  public static String generation(long millis, long random) {
+    return backupId(millis).substring(0, 9) + HexFormat.of().toHexDigits(random);
+  }
+
+  /** The id of the backup whose cut has this label. Ids sort by time. */
+  public static String backupId(long millis) {
+    return ID.format(Instant.ofEpochMilli(millis));
+  }
+
+  public static String inventory(String generation) {
+    return generation + "/inventory";
+  }
+
+  public static String backups(String generation) {
+    return generation + "/backups/";
+  }
+
+  public static String objects(String generation) {
+    return generation + "/objects/";
+  }
+
+  public static String log(String generation) {
+    return generation + "/log/";
+  }
+}
