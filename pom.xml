@@ -375,6 +375,7 @@
             <environmentVariables>
               <!-- The servers that these tests start live for seconds. -->
               <FLOTILLA_JAVA_OPTS>-XX:TieredStopAtLevel=1</FLOTILLA_JAVA_OPTS>
+              <FLOTILLA_MEMORY>1GiB</FLOTILLA_MEMORY>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>

@@ -185,6 +185,7 @@
               <environmentVariables>
                 <!-- Up to ten servers share the cores for a minute or two. To measure times, pass -Dtest.jit.level=4. -->
                 <FLOTILLA_JAVA_OPTS>-XX:TieredStopAtLevel=${test.jit.level}</FLOTILLA_JAVA_OPTS>
+                <FLOTILLA_MEMORY>1GiB</FLOTILLA_MEMORY>
                 <!-- Its cleaner is an image to pull; the tests clean up after themselves. -->
                 <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
                 <!-- The engine is on this machine, since containers read files of it. Otherwise an image would be pulled to

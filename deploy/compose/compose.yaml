@@ -36,7 +36,7 @@ x-service: &service
 x-node: &node
   <<: *service
   networks: [nodes]
-  # 256 MiB of heap, 256 MiB of direct memory, 80 MiB for RocksDB, the rest for the JVM.
+  # A node sizes its heap and its caches from this limit.
   mem_limit: 1g
   # The image's health check asks whether the node is alive, not whether it is ready: a group without a majority needs
   # its nodes, so nothing may restart them.

@@ -61,7 +61,7 @@ listen: 0.0.0.0
 
 node:
   logLevel: INFO
-  # More JVM options. The heap is 256 MiB; if you set -Xmx, change resources too.
+  # More JVM options. The heap and the caches follow from the memory limit below.
   javaOptions: ""
   resources:
     requests: {cpu: 250m, memory: 1Gi}

@@ -127,8 +127,9 @@ final class RocksDatabase implements AutoCloseable {
         .setLevel0FileNumCompactionTrigger(LEVEL_0_COMPACTION)
         .setTargetFileSizeBase(16L << 20)
         .setMaxBytesForLevelBase(64L << 20)
-        .setMaxBackgroundJobs(2)
-        .setMaxSubcompactions(1)
+        .setMaxBackgroundJobs(
+            resources.options().flushThreads() + resources.options().compactionThreads())
+        .setMaxSubcompactions(resources.options().compactionThreads())
         .setMaxOpenFiles(256)
         // Syncs in small steps: syncing a whole file at once would delay the Raft log's fsync.
         .setBytesPerSync(BYTES_PER_SYNC)

@@ -10,6 +10,7 @@ import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.MemoryOption;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -74,6 +75,10 @@ public final class NodeCommand implements Callable<Integer> {
   @Mixin private SetOption set = new SetOption();
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
+
+  @SuppressWarnings("UnusedVariable") // the start script has read it
+  @Mixin
+  private MemoryOption memory = new MemoryOption();
 
   @Parameters(
       paramLabel = "NODE",

@@ -96,6 +96,15 @@ class ContainerIT {
   }
 
   @Test
+  @Order(2)
+  void aProcessSizesItselfFromTheContainersLimit() throws Exception {
+    for (String name : List.of("n1", ContainerCluster.BALANCER)) {
+      assertThat(cluster().run(name, "cat", "/proc/1/cmdline").getStdout().split("\0"))
+          .contains("-Dflotilla.memory=1024", "-Dflotilla.memory.source=the container's limit");
+    }
+  }
+
+  @Test
   @Order(3)
   void theEnginesHealthCheckFindsEveryContainerHealthy() {
     for (String name : List.of("n1", "n2", "n3", ContainerCluster.BALANCER)) {

@@ -21,6 +21,7 @@ public final class Overrides {
   private static final Set<String> RESERVED =
       Set.of(
           "FLOTILLA_JAVA_OPTS",
+          "FLOTILLA_MEMORY",
           "FLOTILLA_PREPARED",
           "FLOTILLA_REHEARSAL",
           "FLOTILLA_START_CACHE",

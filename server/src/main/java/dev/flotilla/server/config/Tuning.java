@@ -19,6 +19,9 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
   /** Upper bound for a command's session, condition and framing. */
   private static final int COMMAND_OVERHEAD_BYTES = 12 << 10;
 
+  /** The defaults are for 256 MiB of heap, of which a collector reports a little less. */
+  private static final long SMALL_HEAP_BYTES = 224 << 20;
+
   public record Timings(
       @Setting("50ms") Duration heartbeat,
       @Setting("500ms") Duration electionTimeoutMin,
@@ -80,7 +83,12 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
 
   public record Reads(@Setting("false") boolean lease) {}
 
+  /** For a heap of the usual size or more. */
   public RaftOptions raft() {
+    return raft(Long.MAX_VALUE);
+  }
+
+  public RaftOptions raft(long heapBytes) {
     RaftOptions base = RaftOptions.DEFAULT;
     return new RaftOptions(
         timings.heartbeat.toNanos(),
@@ -91,8 +99,8 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
         base.maxAppendBytes(),
         base.maxInflightBytes(),
         base.maxInflightAppends(),
-        limits.uncommittedBytes,
-        limits.logCacheBytes,
+        queue(limits.uncommittedBytes, DEFAULT.limits.uncommittedBytes, heapBytes),
+        queue(limits.logCacheBytes, DEFAULT.limits.logCacheBytes, heapBytes),
         // The group serves nothing during a transfer.
         nanos(timings.leadershipTransfer, timings.electionTimeoutMax.toNanos()),
         reads.lease,
@@ -113,6 +121,11 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
         nanos(timings.snapshotStall, base.stallNanos()));
   }
 
+  /** A queue's default limit is a quarter as large in a small heap. A given limit stays. */
+  private static long queue(long bytes, long defaultBytes, long heapBytes) {
+    return bytes == defaultBytes && heapBytes < SMALL_HEAP_BYTES ? bytes / 4 : bytes;
+  }
+
   private static long nanos(@Nullable Duration given, long otherwise) {
     return given == null ? otherwise : given.toNanos();
   }
@@ -127,12 +140,14 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
     return (int) payload + COMMAND_OVERHEAD_BYTES;
   }
 
-  public NodeOptions.Limits node() {
+  public NodeOptions.Limits node(long heapBytes) {
     NodeOptions.Limits base = NodeOptions.Limits.DEFAULT;
     return new NodeOptions.Limits(
-        limits.mailboxBytes,
+        queue(limits.mailboxBytes, DEFAULT.limits.mailboxBytes, heapBytes),
         limits.mailboxRequests,
-        limits.peerBytes == null ? base.maxPeerBytes() : limits.peerBytes,
+        limits.peerBytes == null
+            ? queue(base.maxPeerBytes(), base.maxPeerBytes(), heapBytes)
+            : limits.peerBytes,
         base.maxEntryBytes(),
         limits.compactBytes,
         limits.compactEntries,

@@ -21,9 +21,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A balancer in this JVM, configured by the cluster file. */
 public final class BalancerInstance implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(BalancerInstance.class);
+
   /** Shorter than the launcher's stop budget, because nodes need the larger part of it. */
   private static final Duration DRAIN = Duration.ofSeconds(1);
 
@@ -53,6 +57,10 @@ public final class BalancerInstance implements AutoCloseable {
    */
   public static BalancerInstance start(
       ClusterConfig config, Operator operator, @Nullable Network network) throws IOException {
+    ProcessSize size = ProcessSize.current();
+    if (size.memoryBytes() > 0) {
+      LOG.info("event=process-sized {}", size.describe());
+    }
     Path file = config.balancer().access();
     AccessFile access = file == null ? null : AccessFile.open(file);
     try {

@@ -205,15 +205,16 @@ public final class NodeInstance {
 
   private static NodeOptions options(ClusterConfig config, ClusterConfig.Node self, int replicas) {
     Tuning tuning = config.tuning();
+    long heapBytes = ProcessSize.current().heapBytes();
     return new NodeOptions(
         self.id(),
         self.name(),
         config.clusterId(),
         config.grpcAddresses(),
-        tuning.raft().withQuiesce(replicas >= MIN_GROUPS_TO_QUIESCE),
+        tuning.raft(heapBytes).withQuiesce(replicas >= MIN_GROUPS_TO_QUIESCE),
         tuning.wal(),
         tuning.snapshots(),
-        tuning.node());
+        tuning.node(heapBytes));
   }
 
   /** Completes when the cluster has removed the node, or refuses it. The caller then stops it. */

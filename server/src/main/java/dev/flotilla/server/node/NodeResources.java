@@ -15,6 +15,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Resources that the nodes of one process share: event loops, and the state engines' memory and
@@ -31,6 +33,7 @@ public record NodeResources(
     ExecutorService reclaims,
     CacheBudget caches)
     implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
 
   /** All write-back caches together get 1/HEAP_PART of the heap, as do all change histories. */
   private static final int HEAP_PART = 4;
@@ -38,8 +41,8 @@ public record NodeResources(
   private static final int MAX_LATER_REPLICAS = 1_024;
 
   /**
-   * @param nodes the nodes in this process. Each gets an event loop, up to the number of CPUs.
-   *     Native libraries go to the first node's directory if the installation's cannot be used
+   * @param nodes the nodes in this process. Native libraries go to the first node's directory if
+   *     the installation's cannot be used
    */
   public static NodeResources create(ClusterConfig config, List<ClusterConfig.Node> nodes)
       throws IOException {
@@ -51,9 +54,12 @@ public record NodeResources(
     folders.add(nodes.getFirst().directory().resolve("native"));
     // Netty unpacks its native transport there too, and falls back to NIO if that fails.
     System.setProperty("io.netty.native.workdir", RocksDbLibrary.load(folders).toString());
-    int threads = Math.min(nodes.size(), Math.max(1, Runtime.getRuntime().availableProcessors()));
+    ProcessSize size = ProcessSize.current();
+    if (size.memoryBytes() > 0) {
+      LOG.info("event=process-sized {} {}", size.describe(), size.describeNode());
+    }
     ClusterConfig known = CurrentLayout.lastKnown(config, nodes).config();
-    CacheBudget caches = new CacheBudget(Runtime.getRuntime().maxMemory() / HEAP_PART);
+    CacheBudget caches = new CacheBudget(size.heapBytes() / HEAP_PART);
     int replicas = 0;
     for (ClusterConfig.Node node : nodes) {
       for (ClusterConfig.Group group : known.groupsOf(node)) {
@@ -61,20 +67,20 @@ public record NodeResources(
         replicas++;
       }
     }
-    RocksDbResources engines = new RocksDbResources();
+    RocksDbResources engines = new RocksDbResources(size.engines());
     return new NodeResources(
-        new Network(threads),
+        new Network(size.eventLoops(nodes.size())),
         engines,
-        flushes(replicas + MAX_LATER_REPLICAS),
+        flushes(size.flushThreads(), replicas + MAX_LATER_REPLICAS),
         reclaims(engines),
         caches);
   }
 
   /** A replica has at most one flush pending, so the queue has room for all of them. */
-  private static ExecutorService flushes(int replicas) {
+  private static ExecutorService flushes(int threads, int replicas) {
     return new ThreadPoolExecutor(
-        1,
-        1,
+        threads,
+        threads,
         0,
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(replicas),

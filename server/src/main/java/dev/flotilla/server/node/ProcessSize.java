@@ -1,0 +1,94 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.kv.engine.RocksDbResources;
+import java.util.Properties;
+
+/**
+ * What a process may use of its machine. The start script reads the setting {@code memory} and
+ * sizes the JVM, which cannot size itself; everything else follows here from what is left.
+ *
+ * @param memoryBytes the setting {@code memory}; 0 if the process has none, and stays small
+ * @param source where that number comes from, in words
+ * @param heapBytes the real limit, which {@code FLOTILLA_JAVA_OPTS} may have changed
+ * @param directBytes the limit of the network's buffers
+ */
+public record ProcessSize(
+    long memoryBytes, String source, long heapBytes, long directBytes, int cores) {
+  private static final long MIB = 1 << 20;
+
+  /** Classes, compiled code, stacks and native libraries. */
+  private static final long JVM_BYTES = 200 * MIB;
+
+  /** The collector's tables grow with the heap. */
+  private static final int HEAP_OVERHEAD_PART = 16;
+
+  private static final long MIN_ENGINE_BYTES = 48 * MIB;
+  private static final long MAX_MEMTABLE_BYTES = 2_048 * MIB;
+
+  /** Of this JVM. */
+  public static ProcessSize current() {
+    Properties properties = System.getProperties();
+    return new ProcessSize(
+        Long.parseLong(properties.getProperty("flotilla.memory", "0")) * MIB,
+        properties.getProperty("flotilla.memory.source", ""),
+        Runtime.getRuntime().maxMemory(),
+        Long.parseLong(properties.getProperty("flotilla.memory.direct", "0")) * MIB,
+        Runtime.getRuntime().availableProcessors());
+  }
+
+  /**
+   * RocksDB gets three quarters of what the JVM leaves. The last quarter is for what its cache does
+   * not count: the allocator's waste, and the buffers of compactions.
+   */
+  RocksDbResources.Options engines() {
+    if (memoryBytes == 0) {
+      return RocksDbResources.Options.DEFAULT;
+    }
+    long left = memoryBytes - heapBytes - heapBytes / HEAP_OVERHEAD_PART - directBytes - JVM_BYTES;
+    long cache = Math.max(MIN_ENGINE_BYTES, left / 4 * 3);
+    return new RocksDbResources.Options(
+        cache,
+        Math.min(cache / 2, MAX_MEMTABLE_BYTES),
+        Math.clamp(cache / 32, 8 * MIB, 64 * MIB),
+        flushThreads(),
+        Math.clamp(cores / 4, 1, 8));
+  }
+
+  /** Threads that write the write-back caches into RocksDB, and as many that flush RocksDB. */
+  int flushThreads() {
+    return memoryBytes == 0 ? 1 : Math.clamp(cores / 4, 1, 4);
+  }
+
+  /** Nodes that share a process get an event loop each; a node on its own may get several. */
+  int eventLoops(int nodes) {
+    return Math.clamp(Math.max(nodes, memoryBytes == 0 ? 1 : Math.min(cores / 4, 4)), 1, cores);
+  }
+
+  /** The JVM's part, for the log. */
+  public String describe() {
+    return "memory=%s source=\"%s\" cores=%d heap=%s collector=%s direct=%s"
+        .formatted(
+            mebibytes(memoryBytes),
+            source,
+            cores,
+            mebibytes(heapBytes),
+            System.getProperty("flotilla.memory.collector", "unknown"),
+            mebibytes(directBytes));
+  }
+
+  /** A node's part, for the log. */
+  String describeNode() {
+    RocksDbResources.Options engines = engines();
+    return "rocksdb=%s memtables=%s event-loops=%d flush-threads=%d compaction-threads=%d"
+        .formatted(
+            mebibytes(engines.cacheBytes()),
+            mebibytes(engines.memtableBytes()),
+            eventLoops(1),
+            engines.flushThreads(),
+            engines.compactionThreads());
+  }
+
+  private static String mebibytes(long bytes) {
+    return bytes / MIB + "MiB";
+  }
+}
