@@ -1,0 +1,45 @@
+package dev.flotilla.backup.target;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** A target in memory, for the simulator and for tests. */
+public final class MemoryTarget implements Target {
+  private final SortedMap<String, byte[]> objects = new TreeMap<>();
+
+  @Override
+  public synchronized void put(String name, byte[] content) {
+    objects.put(name, content.clone());
+  }
+
+  @Override
+  public synchronized Optional<byte[]> get(String name) {
+    return Optional.ofNullable(objects.get(name)).map(byte[]::clone);
+  }
+
+  @Override
+  public synchronized List<Listed> list(String folder) {
+    return objects.subMap(folder, folder + Character.MAX_VALUE).entrySet().stream()
+        .map(object -> new Listed(object.getKey(), object.getValue().length))
+        .toList();
+  }
+
+  @Override
+  public synchronized void delete(String name) {
+    objects.remove(name);
+  }
+
+  /** A target with the same objects, which later changes do not affect. */
+  public synchronized MemoryTarget copy() {
+    MemoryTarget copy = new MemoryTarget();
+    copy.objects.putAll(objects);
+    return copy;
+  }
+
+  @Override
+  public String location() {
+    return "memory";
+  }
+}
