@@ -8,6 +8,7 @@ import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
@@ -107,6 +108,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   protected void changed() {
     stats = state().stats();
+  }
+
+  /** The group's slots, and how far its last moves have come. */
+  public SlotReport slotReport() {
+    checkUsable();
+    return moveQueries.report();
   }
 
   /** Recomputes the state hash and counts from all records. Slow. */

@@ -5,6 +5,8 @@ import static dev.flotilla.kv.MoveAnswers.ok;
 import static dev.flotilla.kv.MoveAnswers.past;
 import static dev.flotilla.kv.MoveAnswers.refused;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.kv.Transfer.Phase;
 import dev.flotilla.proto.kv.v1.Export;
 import dev.flotilla.proto.kv.v1.MoveQuery;
@@ -34,9 +36,20 @@ final class MoveQueries {
         switch (query.getOpCase()) {
           case EXPORT -> export(query.getMoveId(), query.getExport(), nowMillis);
           case SURVEY -> survey(query.getMoveId(), query.getSurvey());
+          case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
     return result.setClockMillis(nowMillis).setRequests(state.requests()).build();
+  }
+
+  SlotReport report() {
+    return SlotReport.newBuilder()
+        .setEpoch(state.slotTable().epoch())
+        .setOwned(ByteString.copyFrom(state.slotTable().toBitmap()))
+        .setOutgoing(state.transfers().outgoing().toProto())
+        .setIncoming(state.transfers().incoming().toProto())
+        .setAppliedIndex(state.applied().index())
+        .build();
   }
 
   private MoveResult.Builder export(long id, Export export, long nowMillis) {

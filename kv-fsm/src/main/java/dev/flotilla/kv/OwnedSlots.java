@@ -72,6 +72,10 @@ final class OwnedSlots {
     return new OwnedSlots(Math.max(epoch, moveEpoch), settings, fewer);
   }
 
+  byte[] toBitmap() {
+    return owned.toByteArray();
+  }
+
   int ownedCount() {
     return owned.cardinality();
   }

@@ -3,6 +3,7 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.kv.v1.MoveSide;
 import java.util.BitSet;
 import java.util.List;
 
@@ -63,6 +64,15 @@ record Transfer(
   /** Whether only the decision in {@code meta} tells which group serves the slots next. */
   boolean awaitsDecision() {
     return phase == Phase.FROZEN || phase == Phase.READY;
+  }
+
+  MoveSide toProto() {
+    return MoveSide.newBuilder()
+        .setId(id)
+        .setPhase(MoveSide.Phase.valueOf("PHASE_" + phase.name()))
+        .addAllSlots(slots.stream().boxed().toList())
+        .setFrozenIndex(frozenIndex)
+        .build();
   }
 
   void writeTo(RecordWriter writer) {

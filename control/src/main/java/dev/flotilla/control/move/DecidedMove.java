@@ -68,7 +68,7 @@ final class DecidedMove {
     return CompletableFuture.allOf(
             tell(target, step().setActivate(activate)).thenRun(served),
             tell(source, step().setRelease(Release.newBuilder().setEpoch(move.getEpoch()))))
-        .thenCompose(_ -> insist(this::verify))
+        .thenCompose(_ -> move.getDigestLost() ? completedFuture(null) : insist(this::verify))
         .thenCompose(_ -> {
           // Two at a time keep the source busy while an answer travels.
           CompletableFuture<@Nullable Void> first = trim(source);
