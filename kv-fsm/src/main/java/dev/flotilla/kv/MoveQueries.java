@@ -6,7 +6,6 @@ import static dev.flotilla.kv.MoveAnswers.past;
 import static dev.flotilla.kv.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.kv.Transfer.Phase;
 import dev.flotilla.proto.kv.v1.Export;
 import dev.flotilla.proto.kv.v1.MoveQuery;
@@ -14,6 +13,7 @@ import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.MoveStatus;
 import dev.flotilla.proto.kv.v1.Page;
 import dev.flotilla.proto.kv.v1.Seal;
+import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.kv.v1.SlotSize;
 import dev.flotilla.proto.kv.v1.Survey;
 import java.util.BitSet;

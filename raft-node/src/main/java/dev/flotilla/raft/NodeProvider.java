@@ -1,5 +1,6 @@
 package dev.flotilla.raft;
 
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.raft.fsm.SimpleStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,6 +23,10 @@ public interface NodeProvider {
     CompletableFuture<Boolean> openReplica(ReplicaSpec spec);
 
     CompletableFuture<Boolean> deleteReplica(int group, long incarnation);
+
+    CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly);
+
+    CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read);
 
     SortedSet<Integer> storedGroups();
 

@@ -5,6 +5,7 @@ import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -142,6 +143,27 @@ public final class RaftNode implements AutoCloseable {
    */
   public CompletableFuture<Boolean> deleteReplica(int group, long incarnation) {
     return runtime.deleteReplica(group, incarnation);
+  }
+
+  /**
+   * Copies a replica into the node's folder, for the recovery of a group without a majority: a
+   * checkpoint and every later entry, committed or not. It replaces the group's last copy.
+   *
+   * @param stateOnly whether to leave out the entries, because the group serves
+   * @return fails with an {@link IllegalArgumentException} if there is no such replica, or its log
+   *     changes meanwhile. Continuations run on the node's threads and must not block
+   */
+  public CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
+    return runtime.copyReplica(group, stateOnly);
+  }
+
+  /**
+   * Keeps a copy of a replica for good, and then deletes the replica.
+   *
+   * @param read from {@link #copyReplica}; nothing happens if the replica has changed since
+   */
+  public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read) {
+    return runtime.stopReplica(read);
   }
 
   /** The groups with data on this node, whether their replicas are open or not. */

@@ -119,6 +119,7 @@ public final class Applier {
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.whole());
       case ApplierWork.Status status -> status(status.status(), status.answer());
+      case ApplierWork.Visit<?> visit -> visit.run(handle(visit.group()));
       case ApplierWork.Open open -> {
         handles.put(open.handle().group, open.handle());
         touch(open.handle());
@@ -555,6 +556,8 @@ public final class Applier {
       case ApplierWork.Query query -> query.calls().forEach(abandon);
       case ApplierWork.Status status ->
           status.answer().completeExceptionally(new IllegalStateException(reason));
+      case ApplierWork.Visit<?> visit ->
+          visit.answer().completeExceptionally(new IllegalStateException(reason));
       case ApplierWork.Open open -> close(open.handle(), reason);
       default -> {} // no request waits for it
     }

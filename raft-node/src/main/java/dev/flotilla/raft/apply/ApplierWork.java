@@ -3,10 +3,12 @@ package dev.flotilla.raft.apply;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.PendingProposals;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Work that the loop submits to the applier, done in order. */
 public sealed interface ApplierWork {
@@ -47,6 +49,26 @@ public sealed interface ApplierWork {
   /** Add each replica's state hash and the applied index it belongs to. */
   record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer)
       implements ApplierWork {}
+
+  /** Run a function that leaves the state as it is, between two applies. */
+  record Visit<T>(int group, Function<StateMachine, T> visitor, CompletableFuture<T> answer)
+      implements ApplierWork {
+
+    /** A failure concerns only the caller. A failed disk shows itself at the next apply. */
+    void run(StateMachineHandle handle) {
+      T result;
+      try {
+        if (handle.failure != null) {
+          throw new IllegalStateException(handle.failure);
+        }
+        result = visitor.apply(handle.machine);
+      } catch (RuntimeException e) {
+        answer.completeExceptionally(e);
+        return;
+      }
+      answer.complete(result);
+    }
+  }
 
   /** Take over the state machine of a replica that was opened. */
   record Open(StateMachineHandle handle) implements ApplierWork {}

@@ -4,6 +4,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.raft.MemberChangeListener;
 import dev.flotilla.raft.ReplicaSpec;
 import java.util.Map;
@@ -45,6 +46,17 @@ sealed interface LoopEvent {
       implements LoopEvent {}
 
   record BootstrapRequested(CompletableFuture<Boolean> done) implements LoopEvent {}
+
+  /**
+   * @param stopIfEqualTo an earlier copy. If the replica still equals it, the new copy is kept and
+   *     the replica deleted
+   */
+  record CopyRequested(
+      int group,
+      boolean stateOnly,
+      @Nullable ReplicaCopy stopIfEqualTo,
+      CompletableFuture<ReplicaCopy> done)
+      implements LoopEvent {}
 
   /** Another thread has done its step of opening or deleting a replica. */
   record StepDone(Runnable next) implements LoopEvent {}

@@ -216,6 +216,8 @@ public final class NodeLoop {
       case LoopEvent.DeleteRequested requested ->
           hosted.delete(requested.group(), requested.incarnation(), requested.done());
       case LoopEvent.BootstrapRequested requested -> hosted.bootstrap(requested.done());
+      case LoopEvent.CopyRequested requested ->
+          ReplicaCopier.start(context, queue, wal, hosted, requested);
       case LoopEvent.StepDone step -> step.next().run();
       case LoopEvent.AddressesChanged changed -> {
         context.addresses.setRegistered(changed.registered());
@@ -489,6 +491,7 @@ public final class NodeLoop {
       case LoopEvent.DeleteRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.BootstrapRequested requested ->
           requested.done().completeExceptionally(stopped);
+      case LoopEvent.CopyRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.PeerDisconnected _, LoopEvent.StepDone _, LoopEvent.AddressesChanged _ -> {}
     }
   }

@@ -8,6 +8,7 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.MemberChangeListener;
@@ -167,6 +168,16 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   @Override
   public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
     return ask(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
+  }
+
+  @Override
+  public CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
+    return ask(done -> new LoopEvent.CopyRequested(group, stateOnly, null, done));
+  }
+
+  @Override
+  public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read) {
+    return ask(done -> new LoopEvent.CopyRequested(read.getGroup(), false, read, done));
   }
 
   @Override

@@ -119,6 +119,10 @@ final class StatusReport {
               .setNode(node)
               .setVoter(membership.isVoter(node))
               .setLeaving(membership.isVoter(node) && !membership.voters().contains(node))
+              .setArriving(
+                  membership.isJoint()
+                      && membership.isVoter(node)
+                      && !membership.outgoingVoters().contains(node))
               .setIncarnation(member.incarnation())
               .setAddress(context.addresses.of(node, member.address()))
               .setPromote(member.promote())

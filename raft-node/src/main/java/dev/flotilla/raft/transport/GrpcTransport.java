@@ -119,6 +119,15 @@ public final class GrpcTransport implements Transport {
     return new PeerService(this, network);
   }
 
+  /**
+   * Refuses new streams with the nodes that the cluster has removed.
+   *
+   * @param incarnations of their folders, by node. With another folder a node may return
+   */
+  public void refuse(Map<Integer, Long> incarnations) {
+    handshake.removed().putAll(incarnations);
+  }
+
   public TransportStats stats() {
     return stats;
   }

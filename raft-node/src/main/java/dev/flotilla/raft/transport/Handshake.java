@@ -4,7 +4,9 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.raft.env.NodeLevel;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /**
@@ -18,13 +20,19 @@ import java.util.regex.Pattern;
  *
  * @param self this node
  * @param incarnation drawn when this node's folder was created
+ * @param removed the incarnations of the folders that the cluster has removed, by node; thread-safe
  */
-record Handshake(int self, long incarnation, String clusterId, NodeLevel level) {
+record Handshake(
+    int self, long incarnation, String clusterId, NodeLevel level, Map<Integer, Long> removed) {
 
   private static final Pattern CLUSTER_NAME = Pattern.compile("[A-Za-z0-9._-]{1,63}");
 
   Handshake(int self, long incarnation, String clusterId) {
     this(self, incarnation, clusterId, NodeLevel.inMemory());
+  }
+
+  Handshake(int self, long incarnation, String clusterId, NodeLevel level) {
+    this(self, incarnation, clusterId, level, new ConcurrentHashMap<>());
   }
 
   Hello greeting(int peer) {
@@ -66,6 +74,10 @@ record Handshake(int self, long incarnation, String clusterId, NodeLevel level) 
     }
     if (hello.getNode() != expected) {
       return Optional.of("node %d answered for node %d".formatted(hello.getNode(), expected));
+    }
+    // It may have been given up as lost, and still believe in its groups' old members.
+    if (Long.valueOf(hello.getIncarnation()).equals(removed.get(expected))) {
+      return Optional.of("node %d was removed from the cluster".formatted(expected));
     }
     return Optional.empty();
   }

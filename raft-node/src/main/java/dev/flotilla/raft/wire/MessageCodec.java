@@ -73,16 +73,34 @@ public final class MessageCodec {
             .setPrevChain(m.prevChain())
             .setCommitIndex(m.commitIndex());
     for (Entry entry : m.entries()) {
-      append.addEntries(
-          dev.flotilla.proto.raft.v1.Entry.newBuilder()
-              .setIndex(entry.index())
-              .setTerm(entry.term())
-              .setKind(encode(entry.kind()))
-              .setStampMillis(entry.stampMillis())
-              // Safe: an entry's payload is never changed.
-              .setPayload(UnsafeByteOperations.unsafeWrap(entry.payload())));
+      append.addEntries(encode(entry));
     }
     wire.setAppendEntries(append);
+  }
+
+  public static dev.flotilla.proto.raft.v1.Entry encode(Entry entry) {
+    return dev.flotilla.proto.raft.v1.Entry.newBuilder()
+        .setIndex(entry.index())
+        .setTerm(entry.term())
+        .setKind(encode(entry.kind()))
+        .setStampMillis(entry.stampMillis())
+        // Safe: an entry's payload is never changed.
+        .setPayload(UnsafeByteOperations.unsafeWrap(entry.payload()))
+        .build();
+  }
+
+  /** Empty when its kind is unknown or its position invalid. */
+  public static Optional<Entry> decode(dev.flotilla.proto.raft.v1.Entry wire) {
+    EntryKind kind = decode(wire.getKind());
+    return kind == null || wire.getIndex() < 1 || wire.getTerm() < 1
+        ? Optional.empty()
+        : Optional.of(
+            new Entry(
+                wire.getIndex(),
+                wire.getTerm(),
+                kind,
+                wire.getStampMillis(),
+                wire.getPayload().toByteArray()));
   }
 
   private static dev.flotilla.proto.raft.v1.EntryKind encode(EntryKind kind) {

@@ -1,0 +1,193 @@
+package dev.flotilla.raft.replica;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.proto.recovery.v1.CopiedEntries;
+import dev.flotilla.proto.recovery.v1.CopyFile;
+import dev.flotilla.proto.recovery.v1.LogPosition;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.raft.core.Entry;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
+import dev.flotilla.raft.wire.MessageCodec;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies of a node's replicas, from which a group that has lost its majority is founded again.
+ *
+ * <pre>
+ * copies/gID-NUMBER                 while somebody reads it
+ * kept/gID-TERM-INDEX-INCARNATION   of a stopped replica, until an operator deletes it
+ * </pre>
+ *
+ * Each has a checkpoint in {@code state}, the later entries in {@code log}, and its description in
+ * {@code COPY}. A copy moves to {@code kept} only when it is whole and durable.
+ */
+public final class ReplicaCopies {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaCopies.class);
+  public static final int VERSION = 1;
+  public static final String STATE = "state/";
+  public static final String LOG = "log/";
+  public static final int READ_BYTES = 1 << 20;
+
+  private static final String TEMPORARY = "copies";
+  private static final String KEPT = "kept";
+  private static final String DESCRIPTION = "/COPY";
+  private static final int MAX_DESCRIPTION_BYTES = 16 << 20;
+
+  /** A repeated recovery adds copies, and only the newest matter. */
+  private static final int MAX_LISTED = 256;
+
+  private static final Pattern FOLDER = Pattern.compile("(copies|kept)/g[0-9a-f-]{1,80}");
+  private static final Pattern FILE = Pattern.compile("(state|log)/[\\w-][\\w.-]{0,199}");
+
+  private final Disk disk;
+
+  public ReplicaCopies(Disk disk) {
+    this.disk = disk;
+  }
+
+  /** Creates the folder of a new copy in place of the group's earlier ones, and returns it. */
+  public String begin(int group, long number) throws IOException {
+    for (String name : disk.list(TEMPORARY)) {
+      if (name.startsWith("g" + group + "-")) {
+        disk.deleteRecursively(TEMPORARY + "/" + name);
+      }
+    }
+    String folder = "%s/g%d-%x".formatted(TEMPORARY, group, number);
+    disk.createDirectories(stateOf(folder));
+    disk.createDirectories(folder + "/log");
+    return folder;
+  }
+
+  public static String stateOf(String folder) {
+    return folder + "/state";
+  }
+
+  /** The last entry that a copy has. */
+  public static LogPosition endOf(ReplicaCopy copy) {
+    return copy.getTermEndsCount() == 0 ? copy.getState() : copy.getTermEndsList().getLast();
+  }
+
+  /** Stores the next entries. */
+  public void append(String folder, List<Entry> entries) throws IOException {
+    CopiedEntries.Builder page = CopiedEntries.newBuilder();
+    entries.forEach(entry -> page.addEntries(MessageCodec.encode(entry)));
+    byte[] body = page.build().toByteArray();
+    ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.length);
+    content.putInt(DiskFiles.crc32c(ByteBuffer.wrap(body))).put(body);
+    String name = "%s/%s%019d".formatted(folder, LOG, entries.getFirst().index());
+    DiskFiles.write(disk, name, content.flip());
+  }
+
+  /** Reads a file that {@link #append} has written. */
+  public static List<Entry> entriesOf(ByteString file) throws IOException {
+    ByteBuffer content = file.asReadOnlyByteBuffer();
+    if (content.remaining() < Integer.BYTES
+        || content.getInt() != DiskFiles.crc32c(content.duplicate())) {
+      throw new IOException("a part of the copied log fails its checksum");
+    }
+    List<Entry> entries = new ArrayList<>();
+    for (var entry : CopiedEntries.parseFrom(content).getEntriesList()) {
+      entries.add(
+          MessageCodec.decode(entry)
+              .orElseThrow(() -> new IOException("the copied log has an unknown kind of entry")));
+    }
+    return entries;
+  }
+
+  /** Adds the files to a description. */
+  public ReplicaCopy finish(ReplicaCopy.Builder copy) throws IOException {
+    for (String part : List.of(STATE, LOG)) {
+      String directory = copy.getFolder() + "/" + part.replace("/", "");
+      for (String name : disk.list(directory)) {
+        try (DiskFile file = disk.open(directory + "/" + name, Disk.OpenMode.READ)) {
+          file.sync(); // the state machine may not have done so (H39)
+          copy.addFiles(CopyFile.newBuilder().setName(part + name).setSizeBytes(file.size()));
+        }
+      }
+      disk.syncDirectory(directory);
+    }
+    return copy.setVersion(VERSION).build();
+  }
+
+  /** Keeps a finished copy for good; durable on return. */
+  public ReplicaCopy keep(ReplicaCopy copy, long lastTerm, long lastIndex) throws IOException {
+    String folder =
+        "%s/g%d-%d-%d-%x"
+            .formatted(KEPT, copy.getGroup(), lastTerm, lastIndex, copy.getIncarnation());
+    ReplicaCopy kept = copy.toBuilder().setFolder(folder).build();
+    DiskFiles.write(disk, copy.getFolder() + DESCRIPTION, ByteBuffer.wrap(kept.toByteArray()));
+    disk.syncDirectory(copy.getFolder());
+    disk.createDirectories(KEPT);
+    // Left by a run that ended before it deleted the replica, which is therefore still there.
+    disk.deleteRecursively(folder);
+    disk.rename(copy.getFolder(), folder);
+    disk.syncDirectory(KEPT);
+    disk.syncDirectory(TEMPORARY);
+    return kept;
+  }
+
+  /** The kept copies that this release can read, those with the highest terms first. */
+  public List<ReplicaCopy> kept() throws IOException {
+    List<ReplicaCopy> copies = new ArrayList<>();
+    for (String name : disk.list(KEPT)) {
+      String folder = KEPT + "/" + name;
+      if (FOLDER.matcher(folder).matches() && disk.exists(folder + DESCRIPTION)) {
+        try {
+          ReplicaCopy copy =
+              ReplicaCopy.parseFrom(read(folder + DESCRIPTION, 0, MAX_DESCRIPTION_BYTES));
+          if (copy.getVersion() == VERSION) {
+            copies.add(copy.toBuilder().setFolder(folder).build());
+          }
+        } catch (InvalidProtocolBufferException e) {
+          log.warn("{} is damaged and not used: {}", folder, e.getMessage());
+        }
+      }
+    }
+    copies.sort((one, other) -> Long.compare(other.getTerm(), one.getTerm()));
+    return copies.subList(0, Math.min(copies.size(), MAX_LISTED));
+  }
+
+  /**
+   * Reads up to {@link #READ_BYTES} of a copy's file.
+   *
+   * @throws IllegalArgumentException when there is no such file
+   */
+  public ByteString read(String folder, String file, long offset) throws IOException {
+    if (!FOLDER.matcher(folder).matches()
+        || !FILE.matcher(file).matches()
+        || offset < 0
+        || !disk.exists(folder + "/" + file)) {
+      throw new IllegalArgumentException("the node has no such copy, or no longer");
+    }
+    return read(folder + "/" + file, offset, READ_BYTES);
+  }
+
+  private ByteString read(String path, long offset, int maxBytes) throws IOException {
+    try (DiskFile file = disk.open(path, Disk.OpenMode.READ)) {
+      ByteBuffer bytes = ByteBuffer.allocate(Math.clamp(file.size() - offset, 0, maxBytes));
+      file.read(offset, bytes);
+      return ByteString.copyFrom(bytes.flip());
+    }
+  }
+
+  /** Deletes a copy, unless it is a kept one. */
+  public void drop(String folder) throws IOException {
+    if (FOLDER.matcher(folder).matches() && folder.startsWith(TEMPORARY)) {
+      disk.deleteRecursively(folder);
+    }
+  }
+
+  /** Deletes all copies but the kept ones. */
+  public void dropAll() throws IOException {
+    disk.deleteRecursively(TEMPORARY);
+  }
+}
