@@ -4,7 +4,6 @@ import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.progress.ProgressMeter;
-import dev.flotilla.backup.target.Target;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.ArchivedFile;
 import dev.flotilla.proto.archive.v1.BackupManifest;
@@ -54,13 +53,8 @@ public final class Archive {
 
   /** The names of the generations, which need no key. Other files in the target are ignored. */
   public SortedSet<String> generationNames() throws ArchiveException {
-    SortedSet<String> names = new TreeSet<>();
-    for (Target.Listed object : store.list("")) {
-      String top = object.name().substring(0, Math.max(0, object.name().indexOf('/')));
-      if (ObjectNames.GENERATION.matcher(top).matches()) {
-        names.add(top);
-      }
-    }
+    SortedSet<String> names = new TreeSet<>(store.folders());
+    names.removeIf(name -> !ObjectNames.GENERATION.matcher(name).matches());
     return names;
   }
 
@@ -85,6 +79,7 @@ public final class Archive {
     for (String name : names) {
       generations.add(generation(name));
     }
+    generations.removeIf(generation -> generation.objects().isEmpty());
     generations.sort(Comparator.comparingLong(Generation::newestMillis));
     return generations;
   }

@@ -2,7 +2,7 @@ package dev.flotilla.backup.archive;
 
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.SegmentName;
-import dev.flotilla.backup.target.Target;
+import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.ChainExtent;
 import dev.flotilla.proto.archive.v1.Inventory;

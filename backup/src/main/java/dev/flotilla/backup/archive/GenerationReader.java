@@ -4,7 +4,7 @@ import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.format.SegmentName;
-import dev.flotilla.backup.target.Target;
+import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.ArchivedFile;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.GroupBackup;

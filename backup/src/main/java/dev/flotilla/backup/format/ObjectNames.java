@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /** The names of a target's objects, apart from {@link SegmentName}. */
 public final class ObjectNames {
-  public static final Pattern GENERATION = Pattern.compile("[0-9]{8}-[0-9a-f]{16}");
+  public static final Pattern GENERATION = Pattern.compile("[0-9a-f]{16}");
   public static final Pattern BACKUP_ID = Pattern.compile("[0-9]{8}-[0-9]{6}-[0-9]{3}");
   public static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
 
@@ -18,9 +18,9 @@ public final class ObjectNames {
 
   private ObjectNames() {}
 
-  /** A generation's name: the day of its first backup, and a random number. */
-  public static String generation(long millis, long random) {
-    return backupId(millis).substring(0, 9) + HexFormat.of().toHexDigits(random);
+  /** The folder of the generation with this number in the cluster's record of backups. */
+  public static String generation(long number) {
+    return HexFormat.of().toHexDigits(number);
   }
 
   /** The id of the backup whose cut has this label. Ids sort by time. */

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.flotilla.backup.format.ArchiveException.Reason;
-import dev.flotilla.backup.target.Target;
+import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -88,18 +88,30 @@ public final class ObjectStore {
 
   /** How a manifest refers to this content. */
   public ObjectReference reference(byte[] content) {
-    ByteString hash = sha256(content);
+    return reference(sha256(content), content.length);
+  }
+
+  /** How a manifest refers to the content with this SHA-256. */
+  public ObjectReference reference(ByteString hash, long size) {
     byte[] name = hash.toByteArray();
     return ObjectReference.newBuilder()
         .setName(HexFormat.of().formatHex(encryption == null ? name : encryption.keyedHash(name)))
         .setSha256(hash)
-        .setSize(content.length)
+        .setSize(size)
         .build();
   }
 
   public List<Target.Listed> list(String folder) throws ArchiveException {
     try {
       return target.list(folder);
+    } catch (IOException e) {
+      throw unavailable("list", e);
+    }
+  }
+
+  public List<String> folders() throws ArchiveException {
+    try {
+      return target.folders();
     } catch (IOException e) {
       throw unavailable("list", e);
     }

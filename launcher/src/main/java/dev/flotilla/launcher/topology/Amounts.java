@@ -4,19 +4,19 @@ import java.util.List;
 import java.util.Locale;
 
 /** Sizes and times, rounded for people. */
-final class Amounts {
+public final class Amounts {
   private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
 
   private Amounts() {}
 
-  static String bytes(long bytes) {
+  public static String bytes(long bytes) {
     int unit = bytes < 1024 ? 0 : (63 - Long.numberOfLeadingZeros(bytes)) / 10;
     double amount = bytes / (double) (1L << (10 * unit));
     return String.format(
         Locale.ROOT, unit > 0 && amount < 10 ? "%.1f %s" : "%.0f %s", amount, UNITS.get(unit));
   }
 
-  static String seconds(long seconds) {
+  public static String seconds(long seconds) {
     if (seconds < 120) {
       return seconds + " s";
     }

@@ -29,6 +29,7 @@ class DistributionIT {
           "commons-logging",
           "error_prone_annotations",
           "failureaccess",
+          "flotilla-backup-0",
           "flotilla-client",
           "flotilla-control",
           "flotilla-kv-fsm",

@@ -1,4 +1,4 @@
-package dev.flotilla.backup.target;
+package dev.flotilla.backup.storage;
 
 import java.io.IOException;
 import java.util.List;
@@ -26,6 +26,16 @@ public interface Target extends AutoCloseable {
    * @param folder ends with {@code /}; empty for the whole target
    */
   List<Listed> list(String folder) throws IOException;
+
+  /** The names of the folders at the top that may hold objects, without listing those. */
+  default List<String> folders() throws IOException {
+    return list("").stream()
+        .map(Listed::name)
+        .filter(name -> name.contains("/"))
+        .map(name -> name.substring(0, name.indexOf('/')))
+        .distinct()
+        .toList();
+  }
 
   /** Deletes an object, if it exists; durable on return. */
   void delete(String name) throws IOException;

@@ -1,4 +1,4 @@
-package dev.flotilla.backup.target;
+package dev.flotilla.backup.storage;
 
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.NioDisk;
@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A folder as a target. An object is written under a temporary name, synced and renamed. What an
@@ -71,11 +72,8 @@ public final class FolderTarget implements Target {
 
   @Override
   public List<Listed> list(String folder) throws IOException {
-    if (!Files.exists(root)) {
+    if (isAbsent()) {
       return List.of();
-    }
-    if (!Files.isDirectory(root)) {
-      throw new IOException(root + " is a file, not a folder");
     }
     Path top = root.toRealPath();
     List<Listed> found = new ArrayList<>();
@@ -90,8 +88,7 @@ public final class FolderTarget implements Target {
 
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            // A writer may delete it meanwhile. Only root can read a volume's lost+found.
-            if (e instanceof NoSuchFileException || file.endsWith("lost+found")) {
+            if (e instanceof NoSuchFileException) { // a writer may delete it meanwhile
               return FileVisitResult.CONTINUE;
             }
             throw e;
@@ -99,6 +96,27 @@ public final class FolderTarget implements Target {
         });
     found.sort(Comparator.comparing(Listed::name));
     return found;
+  }
+
+  @Override
+  public List<String> folders() throws IOException {
+    if (isAbsent()) {
+      return List.of();
+    }
+    try (Stream<Path> children = Files.list(root)) {
+      return children
+          .filter(Files::isDirectory)
+          .map(child -> String.valueOf(child.getFileName()))
+          .sorted()
+          .toList();
+    }
+  }
+
+  private boolean isAbsent() throws IOException {
+    if (Files.isRegularFile(root)) {
+      throw new IOException("it is a file, not a folder");
+    }
+    return Files.notExists(root);
   }
 
   @Override

@@ -1,4 +1,4 @@
-package dev.flotilla.backup.target;
+package dev.flotilla.backup.storage;
 
 import java.util.List;
 import java.util.Optional;
