@@ -6,6 +6,7 @@ import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 /**
  * The slots this group owns, at one epoch. Immutable. A frozen slot is owned until it is released;
@@ -74,6 +75,10 @@ final class OwnedSlots {
 
   byte[] toBitmap() {
     return owned.toByteArray();
+  }
+
+  void forEachOwned(IntConsumer action) {
+    owned.stream().forEach(action);
   }
 
   int ownedCount() {

@@ -186,6 +186,14 @@ final class MvccState extends ReplicatedState {
     return removedRevision < compactRevision;
   }
 
+  long grantedLeases() {
+    return grantedLeases;
+  }
+
+  void raiseGrantedLeases(long atLeast) {
+    grantedLeases = Math.max(grantedLeases, atLeast);
+  }
+
   long nextLeaseNumber() {
     return ++grantedLeases;
   }

@@ -22,6 +22,10 @@ public interface NodeProvider {
 
     CompletableFuture<Boolean> openReplica(ReplicaSpec spec);
 
+    CompletableFuture<Boolean> foundReplica(ReplicaSpec spec);
+
+    boolean isEmpty();
+
     CompletableFuture<Boolean> deleteReplica(int group, long incarnation);
 
     CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly);

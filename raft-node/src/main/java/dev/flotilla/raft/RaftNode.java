@@ -133,6 +133,22 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
+   * Opens a new replica whose log begins at the group's sealed seed, with the seed's voters; see
+   * {@code dev.flotilla.raft.replica.Seeds}. After a crash, opening the replica finishes this.
+   *
+   * @return false if the node's replica of the group has entries, or is being opened or deleted.
+   *     Continuations run on the node's threads and must not block
+   */
+  public CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
+    return runtime.foundReplica(spec);
+  }
+
+  /** Whether no replica of this node has ever been part of a running group. */
+  public boolean isEmpty() {
+    return runtime.isEmpty();
+  }
+
+  /**
    * Closes a replica and deletes its log and state. Call it only when the replica's removal from
    * the group is committed, or the whole group is given up. A crash leaves the whole replica, or
    * the next start finishes the deletion.

@@ -107,6 +107,16 @@ public final class ClusterState {
     return level.getLevel();
   }
 
+  /** Drawn by the restore that made the cluster; 0 = it was never restored. */
+  public long generation() {
+    return generationOf(copy);
+  }
+
+  public static long generationOf(MetaCopy copy) {
+    MetaCopy.Entry entry = copy.entries().get(StateKeys.GENERATION);
+    return entry == null ? 0 : Long.parseUnsignedLong(entry.value().toStringUtf8(), 16);
+  }
+
   public boolean movesAllowed() {
     return level.getMovesAllowed();
   }

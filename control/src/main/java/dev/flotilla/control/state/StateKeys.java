@@ -10,6 +10,12 @@ public final class StateKeys {
   public static final String SETTINGS = PREFIX + "settings";
   public static final String RESHARDING = PREFIX + "resharding";
 
+  /** Hexadecimal digits. Only a restored cluster has it. */
+  public static final String GENERATION = PREFIX + "generation";
+
+  /** Users and roles. Outside the prefix, because not every caller may read it. */
+  public static final String ACCESS = "access";
+
   // Each of these is followed by an id.
   public static final String GROUPS = PREFIX + "groups/";
   public static final String SPECS = PREFIX + "specs/";

@@ -123,6 +123,11 @@ public abstract class ReplicatedState {
   /** Called for every {@link #replace}. */
   protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {}
 
+  /** Counts records that were written to the engine directly, which only a restore does. */
+  public final void addToDigest(long change) {
+    digest += change;
+  }
+
   /** Adds to the number of keys and to the size of keys and values. */
   public final void count(int moreKeys, long moreBytes) {
     keys += moreKeys;

@@ -5,6 +5,7 @@ import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaFollower;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.access.v1.AccessTable;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +17,7 @@ import java.util.function.UnaryOperator;
  * quickly applies everywhere. The last known rules apply while {@code meta} is unavailable.
  */
 public final class ClusterAccess implements AccessSource, AutoCloseable {
-  private static final String KEY = "access";
+  private static final String KEY = StateKeys.ACCESS;
 
   /** Limits retries after conflicts with concurrent changes. */
   private static final int MAX_ATTEMPTS = 16;

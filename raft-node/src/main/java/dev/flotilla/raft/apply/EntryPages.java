@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Converts a page of log entries for a state machine, and checks what it made of them. */
-final class EntryPages {
+public final class EntryPages {
   private EntryPages() {}
 
-  static List<CommittedEntry> committed(List<Entry> entries) {
+  public static List<CommittedEntry> committed(List<Entry> entries) {
     List<CommittedEntry> committed = new ArrayList<>(entries.size());
     for (Entry entry : entries) {
       boolean command = entry.kind() == EntryKind.COMMAND;

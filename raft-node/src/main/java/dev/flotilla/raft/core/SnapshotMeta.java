@@ -12,4 +12,9 @@ public record SnapshotMeta(long index, long term, int chain, Membership membersh
   public SnapshotMeta(long index, long term, Membership membership) {
     this(index, term, index == 0 ? LogChain.START : LogChain.UNKNOWN, membership);
   }
+
+  /** A new log that begins after a given state. */
+  public static SnapshotMeta first(long index, long term, Membership membership) {
+    return new SnapshotMeta(index, term, LogChain.START, membership);
+  }
 }

@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
  * ready folder without a log has lost its votes.
  *
  * <p>The first line has the format, from 3 on. The two earlier formats have their numbers swapped
- * there. From format 3 on, the file also has the cluster's level; see {@link NodeLevel}.
+ * there. From format 3 on, the file also has the cluster's level; see {@link NodeLevel}. In a
+ * restored cluster it has the generation too.
  */
 public final class NodeIdentityFile {
   /** The format that only a migration opens. */
@@ -39,6 +40,7 @@ public final class NodeIdentityFile {
   private boolean ready;
   private int format;
   private int level;
+  private long generation;
 
   private NodeIdentityFile(Disk disk, NodeIdentity identity, boolean ready, int format, int level) {
     this.disk = disk;
@@ -132,6 +134,17 @@ public final class NodeIdentityFile {
     write();
   }
 
+  /** Which restore made the cluster; 0 = none did. */
+  public long generation() {
+    return generation;
+  }
+
+  /** Records a generation durably. No earlier release opens the folder afterwards. */
+  public void join(long newGeneration) throws IOException {
+    generation = newGeneration;
+    raise(Levels.NEWEST, level);
+  }
+
   public NodeIdentity identity() {
     return identity;
   }
@@ -161,6 +174,7 @@ public final class NodeIdentityFile {
             + "\nstate "
             + (ready ? "ready" : "new")
             + (isFormat2 ? "" : "\nlevel " + level)
+            + (generation == 0 ? "" : "\ngeneration " + Long.toUnsignedString(generation, 16))
             + "\n";
     byte[] bytes = (text + "crc32c " + checksum(text) + "\n").getBytes(StandardCharsets.UTF_8);
     DiskFiles.writeAtomically(disk, FILE_NAME, ByteBuffer.wrap(bytes));
@@ -179,12 +193,16 @@ public final class NodeIdentityFile {
     List<String> lines = text.lines().toList();
     int format = formatIn(lines.getFirst());
     boolean hasLevel = format > Levels.V0_1;
-    if (lines.size() != (hasLevel ? 7 : 6)) {
+    boolean hasGeneration = format >= Levels.V0_3 && lines.size() == 8;
+    if (!hasGeneration && lines.size() != (hasLevel ? 7 : 6)) {
       throw new NodeIdentityException(FILE_NAME + " has " + lines.size() + " lines");
     }
     NodeIdentity found;
     int level;
+    long generation;
     try {
+      generation =
+          hasGeneration ? Long.parseUnsignedLong(value(lines.get(6), "generation"), 16) : 0;
       level = hasLevel ? Integer.parseInt(value(lines.get(5), "level")) : format;
       found =
           new NodeIdentity(
@@ -203,8 +221,11 @@ public final class NodeIdentityFile {
       throw new NodeIdentityException(
           Problem.OWNER, "the folder belongs to node " + found.node() + ", not to node " + node);
     }
-    return new NodeIdentityFile(
-        disk, found, value(lines.get(4), "state").equals("ready"), format, level);
+    NodeIdentityFile file =
+        new NodeIdentityFile(
+            disk, found, value(lines.get(4), "state").equals("ready"), format, level);
+    file.generation = generation;
+    return file;
   }
 
   private static int formatIn(String firstLine) throws NodeIdentityException {

@@ -45,6 +45,8 @@ sealed interface LoopEvent {
   record DeleteRequested(int group, long incarnation, CompletableFuture<Boolean> done)
       implements LoopEvent {}
 
+  record FoundRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
+
   record BootstrapRequested(CompletableFuture<Boolean> done) implements LoopEvent {}
 
   /**

@@ -215,6 +215,7 @@ public final class NodeLoop {
       case LoopEvent.OpenRequested requested -> hosted.open(requested.spec(), requested.done());
       case LoopEvent.DeleteRequested requested ->
           hosted.delete(requested.group(), requested.incarnation(), requested.done());
+      case LoopEvent.FoundRequested requested -> hosted.found(requested.spec(), requested.done());
       case LoopEvent.BootstrapRequested requested -> hosted.bootstrap(requested.done());
       case LoopEvent.CopyRequested requested ->
           ReplicaCopier.start(context, queue, wal, hosted, requested);
@@ -487,6 +488,7 @@ public final class NodeLoop {
       case LoopEvent.TransferRequested requested ->
           requested.answer().completeExceptionally(stopped);
       case LoopEvent.DrainRequested requested -> requested.done().completeExceptionally(stopped);
+      case LoopEvent.FoundRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.OpenRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.DeleteRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.BootstrapRequested requested ->

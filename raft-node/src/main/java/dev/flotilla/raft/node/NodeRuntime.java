@@ -166,6 +166,18 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
+    return ask(done -> new LoopEvent.FoundRequested(spec, done));
+  }
+
+  @Override
+  public boolean isEmpty() {
+    return !replicas.hasHistory
+        && replicas.accepting.keySet().containsAll(replicas.stored)
+        && metrics.groups().values().stream().allMatch(group -> group.leaderChanges.get() == 0);
+  }
+
+  @Override
   public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
     return ask(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
   }

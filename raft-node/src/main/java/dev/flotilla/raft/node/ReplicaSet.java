@@ -15,6 +15,7 @@ import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.Replica;
 import dev.flotilla.raft.replica.ReplicaContext;
 import dev.flotilla.raft.replica.ReplicaOpening;
+import dev.flotilla.raft.replica.Seeds;
 import dev.flotilla.raft.replica.StorageFailure;
 import dev.flotilla.raft.replica.Tombstones;
 import java.io.IOException;
@@ -58,6 +59,9 @@ final class ReplicaSet {
   /** The groups with data on this node, open or not. Read by any thread. */
   final Set<Integer> stored = ConcurrentHashMap.newKeySet();
 
+  /** Whether a replica had been in a term when it was opened. Read by any thread. */
+  volatile boolean hasHistory;
+
   private final ReplicaContext context;
   private final EventQueue queue;
   private final WriteAheadLog wal;
@@ -99,6 +103,9 @@ final class ReplicaSet {
     // Before the applier has the state machine, because the replica reads its position.
     open.put(group, new Replica(context, replica));
     specs.put(group, spec);
+    if (replica.log().hardState().term() > 0) {
+      hasHistory = true;
+    }
     stored.add(group);
     context.applier.submit(new ApplierWork.Open(replica.stateMachine()));
     context.snapshots.exchange().register(group, replica.snapshots());
@@ -121,6 +128,37 @@ final class ReplicaSet {
     }
   }
 
+  /** Replaces a replica without entries, or none, by one that begins at the group's seed. */
+  void found(ReplicaSpec spec, CompletableFuture<Boolean> done) {
+    int group = spec.group();
+    Disk disk = context.env.disk();
+    Replica replica = open.get(group);
+    boolean isEmpty;
+    try {
+      isEmpty =
+          replica != null
+              ? replica.status().lastIndex() == 0
+              : !stored.contains(group)
+                  || halfDeleted.contains(group)
+                  || Seeds.decided(disk).contains(group);
+    } catch (IOException e) {
+      done.completeExceptionally(e);
+      return;
+    }
+    if (!isEmpty || running.putIfAbsent(group, done) != null) {
+      done.complete(false);
+      return;
+    }
+    Step decide = () -> Seeds.decide(disk, group);
+    if (replica != null) {
+      close(group, () -> offLoop(group, decide, () -> prepare(spec)));
+    } else if (halfDeleted.contains(group)) {
+      erase(group, () -> offLoop(group, decide, () -> prepare(spec)));
+    } else {
+      offLoop(group, decide, () -> prepare(spec));
+    }
+  }
+
   private void prepare(ReplicaSpec spec) {
     int group = spec.group();
     ReplicaOpening opening = opener.apply(spec);
@@ -133,11 +171,20 @@ final class ReplicaSet {
           RecoveredReplica replica = opening.finish();
           // A vote in the folder of a group that the log lacks would look like a lost log.
           whenDurable.add(() -> {
+            finishSeed(group);
             openings.remove(group);
             add(replica);
             succeed(group);
           });
         });
+  }
+
+  private void finishSeed(int group) {
+    try {
+      Seeds.finish(context.env.disk(), group);
+    } catch (IOException e) {
+      throw new StorageFailure("founding group " + group, e);
+    }
   }
 
   /** Reopens, as founders, the replicas that are empty and have heard from no member. */

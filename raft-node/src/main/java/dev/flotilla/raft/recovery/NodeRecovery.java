@@ -10,6 +10,7 @@ import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.ReplicaIdentity;
+import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.NodeIdentityFile;
@@ -25,12 +26,14 @@ import dev.flotilla.raft.node.NodeRuntime;
 import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.ReplicaFolder;
 import dev.flotilla.raft.replica.ReplicaOpening;
+import dev.flotilla.raft.replica.Seeds;
 import dev.flotilla.raft.replica.Tombstones;
 import dev.flotilla.raft.request.InflightLimit;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -105,6 +108,7 @@ public final class NodeRecovery {
     List<RecoveredReplica> found = new ArrayList<>();
     WriteAheadLog wal = null;
     try {
+      Seeds.clean(disk);
       wal = logs.open(identity.isReady(), background);
       wal.sync();
       if (!identity.isReady()) {
@@ -115,6 +119,9 @@ public final class NodeRecovery {
         found.add(recover(spec, folder, openState(spec, folder), wal));
       }
       wal.sync();
+      for (ReplicaSpec spec : specs) {
+        Seeds.finish(disk, spec.group());
+      }
       if (bootstrap) {
         BootstrapMarker.clear(disk);
       }
@@ -151,7 +158,17 @@ public final class NodeRecovery {
   private State openState(ReplicaSpec spec, ReplicaFolder folder) throws IOException {
     folder.prepare();
     SnapshotStore store = new SnapshotStore(env.disk(), folder.snapshots(), spec.group());
-    return new State(store, StateRecovery.openMachine(spec, folder));
+    StateMachine machine = StateRecovery.openMachine(spec, folder);
+    try {
+      Optional<SnapshotMeta> seed = Seeds.decidedBase(env.disk(), spec.group());
+      if (seed.isPresent()) {
+        StateRecovery.install(machine, Seeds.checkpoint(spec.group()), seed.get(), folder.name());
+      }
+    } catch (IOException | RuntimeException e) {
+      DiskFiles.closeAfter(e, machine);
+      throw e;
+    }
+    return new State(store, machine);
   }
 
   /** Closes the state machine if it fails. */

@@ -83,11 +83,15 @@ final class StateRecovery {
   private void install(StateMachine machine, StoredSnapshot snapshot) {
     SnapshotMeta base = snapshot.base();
     log.info("{}: installing the snapshot at {} again", folder.name(), base.index());
-    machine.install(snapshot.directory());
+    install(machine, snapshot.directory(), base, folder.name());
+  }
+
+  static void install(StateMachine machine, String checkpoint, SnapshotMeta base, String name) {
+    machine.install(checkpoint);
     AppliedPosition applied = machine.applied();
     if (applied.index() != base.index() || applied.term() != base.term()) {
       throw new IllegalStateException(
-          folder.name() + ": the snapshot at " + base.index() + " gave a state at " + applied);
+          name + ": the snapshot at " + base.index() + " gave a state at " + applied);
     }
   }
 

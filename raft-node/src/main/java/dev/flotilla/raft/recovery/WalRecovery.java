@@ -16,6 +16,7 @@ import dev.flotilla.raft.log.LogRepair;
 import dev.flotilla.raft.log.ReplicaDamagedException;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.ReplicaFolder;
+import dev.flotilla.raft.replica.Seeds;
 import dev.flotilla.raft.replica.Tombstones;
 import java.io.IOException;
 import java.util.List;
@@ -97,6 +98,7 @@ final class WalRecovery {
   private Set<Integer> keptGroups() throws IOException {
     Set<Integer> kept = new TreeSet<>(specs.keySet());
     kept.removeAll(Tombstones.unfinished(disk));
+    kept.removeAll(Seeds.decided(disk));
     return kept;
   }
 
@@ -128,6 +130,11 @@ final class WalRecovery {
    */
   ReplicaFolder requireFolder(ReplicaSpec spec, boolean inWal) throws IOException {
     int group = spec.group();
+    Optional<SnapshotMeta> seed = Seeds.decidedBase(disk, group);
+    if (seed.isPresent() && !folders.containsKey(group)) {
+      ReplicaFolder.delete(disk, group);
+      folders.put(group, create(group, new HardState(seed.get().term(), HardState.NO_VOTE), false));
+    }
     Optional<ReplicaFolder> found = openFolder(group);
     if (found.isPresent()) {
       return found.get();
@@ -192,6 +199,7 @@ final class WalRecovery {
       lost.addAll(repair.damagedGroups());
       // A deleted replica has nothing to lose, and must not get a folder again.
       lost.removeAll(Tombstones.unfinished(disk));
+      lost.removeAll(Seeds.decided(disk));
       lost.removeAll(repair.intactGroups());
       renewIncarnations(
           lost,
@@ -253,7 +261,14 @@ final class WalRecovery {
     discardDivergedLog(group, wal);
     boolean inWal = wal.group(group).isPresent();
     ReplicaFolder folder = requireFolder(spec, inWal);
-    if (!inWal) {
+    Optional<SnapshotMeta> seed = Seeds.decidedBase(disk, group);
+    if (seed.isPresent()) {
+      log.info("{}: founding it on a given state at index {}", name(group), seed.get().index());
+      if (inWal) {
+        wal.remove(group);
+      }
+      wal.create(group, seed.get());
+    } else if (!inWal) {
       boolean hasHardState = !folder.hardState().equals(HardState.INITIAL);
       if (hasHardState && !folder.hasFreshRejoinIdentity()) {
         renewIncarnations(

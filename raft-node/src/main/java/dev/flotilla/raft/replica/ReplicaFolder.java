@@ -83,6 +83,13 @@ public final class ReplicaFolder implements AutoCloseable {
     return folder;
   }
 
+  /** Deletes the folder of a replica that has promised nothing, if there is one. */
+  public static void delete(Disk disk, int group) throws IOException {
+    disk.createDirectories(GROUPS);
+    disk.deleteRecursively(path(group));
+    disk.syncDirectory(GROUPS);
+  }
+
   private static long newIncarnation(RandomGenerator random, long other) {
     long drawn = random.nextLong();
     while (drawn == 0 || drawn == other) {

@@ -115,7 +115,7 @@ final class ManifestFile {
     return fileListError(manifest);
   }
 
-  private static Optional<String> fileListError(SnapshotManifest manifest) {
+  static Optional<String> fileListError(SnapshotManifest manifest) {
     if (manifest.getFilesCount() > MAX_FILES || manifest.getSerializedSize() > MAX_BYTES) {
       return Optional.of("too many files: " + manifest.getFilesCount());
     }

@@ -202,7 +202,7 @@ public final class SnapshotStore {
             .setFormatVersion(ManifestFile.FORMAT_VERSION);
     for (String name : disk.list(stagingDirectory)) {
       if (!name.equals(ManifestFile.NAME)) {
-        manifest.addFiles(checksum(stagingDirectory, name));
+        manifest.addFiles(CheckpointFiles.syncAndDescribe(disk, stagingDirectory, name));
       }
     }
     SnapshotManifest complete = manifest.build();
@@ -212,20 +212,6 @@ public final class SnapshotStore {
     }
     ManifestFile.write(disk, stagingDirectory, complete);
     return adopt(stagingDirectory, complete);
-  }
-
-  /** Also syncs the file, because the state machine may not have done so (H39). */
-  private SnapshotFile checksum(String staging, String name) throws IOException {
-    try (DiskFile file = disk.open(staging + "/" + name, Disk.OpenMode.READ)) {
-      file.sync();
-      ChecksumReader reader = new ChecksumReader(file, false);
-      reader.advance(Long.MAX_VALUE);
-      return SnapshotFile.newBuilder()
-          .setName(name)
-          .setSizeBytes(reader.size())
-          .setCrc32C(reader.crc32c())
-          .build();
-    }
   }
 
   /** Renames a folder with synced files and manifest to its final name. */

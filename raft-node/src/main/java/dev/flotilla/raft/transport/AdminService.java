@@ -58,6 +58,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setNewestLevel(Levels.NEWEST)
         .setFormat(level.format())
         .setLevel(level.level())
+        .setGeneration(level.generation())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
         .build();

@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
  *
  * <p>The protocol version is the cluster's level. Two nodes talk if each can speak the version that
  * the other demands. A node that is greeted with a higher version learns that the cluster has
- * reached it, and records that before it receives any entry.
+ * reached it, and records that before it receives any entry. A node without data learns the
+ * generation in the same way.
  *
  * @param self this node
  * @param incarnation drawn when this node's folder was created
@@ -42,6 +43,7 @@ record Handshake(
         .setIncarnation(incarnation)
         .setProtocolVersion(level.level())
         .setNewestVersion(Levels.NEWEST)
+        .setGeneration(level.generation())
         .setToNode(peer)
         .build();
   }
@@ -87,11 +89,27 @@ record Handshake(
     return Math.max(hello.getProtocolVersion(), hello.getNewestVersion()) < level.level();
   }
 
+  boolean isOfOtherGeneration(Hello hello) {
+    return hello.getGeneration() != level.generation();
+  }
+
+  String otherGeneration(Hello hello) {
+    return ("node %d is of generation %x, node %d of generation %x: the cluster was restored, and"
+            + " one of them is from before that")
+        .formatted(hello.getNode(), hello.getGeneration(), self, level.generation());
+  }
+
   /** Validates a greeting and records its level. Returns why it is refused, if it is. */
   Optional<String> accept(Hello hello, int expected) {
     Optional<String> error = validationError(hello, expected);
     if (error.isEmpty()) {
       try {
+        if (level.generation() == 0) {
+          var _ = level.joinGeneration(hello.getGeneration());
+        }
+        if (isOfOtherGeneration(hello)) {
+          return Optional.of(otherGeneration(hello));
+        }
         level.raiseLevel(hello.getProtocolVersion());
       } catch (IOException e) {
         return Optional.of("node %d cannot record the cluster's level: %s".formatted(self, e));

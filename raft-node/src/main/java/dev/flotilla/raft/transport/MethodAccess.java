@@ -13,6 +13,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
+import dev.flotilla.proto.restore.v1.RestoreGrpc;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
 import io.grpc.Attributes;
@@ -52,6 +53,12 @@ final class MethodAccess implements ServerInterceptor {
           row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           row(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
           row(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
+          row(RestoreGrpc.getBeginMethod(), BALANCER, ADMIN),
+          row(RestoreGrpc.getWriteMethod(), BALANCER, ADMIN),
+          row(RestoreGrpc.getSealMethod(), BALANCER, ADMIN),
+          row(RestoreGrpc.getFoundMethod(), BALANCER, ADMIN),
+          row(RestoreGrpc.getDiscardMethod(), BALANCER, ADMIN),
+          row(RestoreGrpc.getListSeedsMethod(), BALANCER, ADMIN),
           // On Kubernetes operators call from a balancer's pod.
           row(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
@@ -61,6 +68,11 @@ final class MethodAccess implements ServerInterceptor {
    */
   private static final Set<String> CHANGES =
       Set.of(
+          RestoreGrpc.getBeginMethod().getFullMethodName(),
+          RestoreGrpc.getWriteMethod().getFullMethodName(),
+          RestoreGrpc.getSealMethod().getFullMethodName(),
+          RestoreGrpc.getFoundMethod().getFullMethodName(),
+          RestoreGrpc.getDiscardMethod().getFullMethodName(),
           AdminGrpc.getRaiseFormatMethod().getFullMethodName(),
           AdminGrpc.getTransferLeadershipMethod().getFullMethodName(),
           AdminGrpc.getChangeMembersMethod().getFullMethodName());

@@ -6,6 +6,7 @@ import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.env.SystemError;
+import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.Status;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A node's gRPC server: the peer, client, control and admin services on one port. */
 public final class NodeServer implements AutoCloseable {
@@ -55,7 +57,7 @@ public final class NodeServer implements AutoCloseable {
     return start(listen, layout, transport, node, network, adminFromAnywhere, CallRules.NONE);
   }
 
-  /** Starts a server that asks the rules about each request. */
+  /** Starts a server that asks the rules about each request, and may have more services. */
   public static NodeServer start(
       NodeAddress listen,
       Supplier<ClusterLayout> layout,
@@ -63,7 +65,8 @@ public final class NodeServer implements AutoCloseable {
       NodeHandler node,
       Network network,
       boolean adminFromAnywhere,
-      CallRules rules)
+      CallRules rules,
+      BindableService... more)
       throws IOException {
     InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
     if (address.isUnresolved()) {
@@ -80,6 +83,7 @@ public final class NodeServer implements AutoCloseable {
             .intercept(new CallAttributes())
             .addService(clients)
             .addService(clients.control())
+            .addServices(Stream.of(more).map(BindableService::bindService).toList())
             .addService(new AdminService(node, transport.level(), clients::oldClients))
             .build();
     try {
@@ -102,6 +106,11 @@ public final class NodeServer implements AutoCloseable {
       }
     }
     return String.valueOf(failure.getMessage());
+  }
+
+  /** The caller of the call that is starting on this thread, for the audit log. */
+  public static String caller() {
+    return MethodAccess.caller();
   }
 
   public int port() {

@@ -277,6 +277,8 @@ final class PeerLink<M extends MessageLite> {
         firstMessage(message);
       } else if (shared.handshake.isOutdated(greeting)) {
         refuse("node %d runs a release below the cluster's level".formatted(peer));
+      } else if (shared.handshake.isOfOtherGeneration(greeting)) {
+        refuse(shared.handshake.otherGeneration(greeting));
       } else if (current == stream && type.count(message) > 0) {
         type.deliver(shared.receiver, peer, message);
       }

@@ -118,12 +118,17 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     resources.add(
         meta.follow(
             StateKeys.PREFIX,
-            known.follow(
-                store,
-                state -> {
-                  folder.follow(state.level());
-                  serial.execute(() -> update(state));
-                })));
+            new GenerationCheck(
+                self.name(),
+                folder.level(),
+                () -> known.state().map(ClusterState::revision).orElse(0L),
+                dismissed::complete,
+                known.follow(
+                    store,
+                    state -> {
+                      folder.follow(state.level());
+                      serial.execute(() -> update(state));
+                    }))));
     resources.add(new LayoutRefresh(router, file.grpcAddresses().values(), network, environment));
   }
 

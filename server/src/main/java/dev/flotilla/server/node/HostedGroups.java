@@ -10,6 +10,7 @@ import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.env.NodeIdentityFile;
@@ -115,6 +116,17 @@ public final class HostedGroups {
         replica.isNew(),
         state.slots(),
         state.settings());
+  }
+
+  /** The seed has the voters, and its state has the slots and settings. */
+  ReplicaSpec of(Seed seed, CurrentLayout current) {
+    GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(seed.getKind()).build()).kind();
+    return spec(
+        new ClusterConfig.Group(seed.getGroup(), seed.getName(), kind, 0, seed.getVotersList()),
+        seed.getVotersList(),
+        false,
+        current.layout().slots(),
+        FileLayout.settings(file.tuning()));
   }
 
   /** Empty for a node that joins later: it learns the members from the group. */

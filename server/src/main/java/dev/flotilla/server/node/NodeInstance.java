@@ -17,6 +17,7 @@ import dev.flotilla.raft.env.RandomStreams;
 import dev.flotilla.raft.env.SystemClock;
 import dev.flotilla.raft.env.SystemStreams;
 import dev.flotilla.raft.fsm.StateStorageException;
+import dev.flotilla.raft.replica.Seeds;
 import dev.flotilla.raft.transport.GrpcTransport;
 import dev.flotilla.raft.transport.NodeServer;
 import dev.flotilla.server.ServerException;
@@ -56,6 +57,7 @@ public final class NodeInstance {
 
   private final DirectoryLock lock;
   private final RaftNode node;
+  private final RestoreService restore;
   private final NodeServer server;
   private final NodeHttp http;
   private final LayoutFollower layout;
@@ -109,6 +111,14 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeFolder.refused(self, e);
       }
+      folder.level().joinGenerationsWhile(node::isEmpty);
+      restore =
+          cleanup.add(
+              new RestoreService(
+                  new Seeds(disk, self.id()),
+                  node,
+                  folder.level(),
+                  seed -> groups.of(seed, layout.current())));
       server =
           cleanup.add(
               NodeServer.start(
@@ -118,7 +128,8 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
-                  new MetaRules(layout.current().config().meta().id(), layout::state)));
+                  new MetaRules(layout.current().config().meta().id(), layout::state),
+                  restore));
       SecurityMeters security = new SecurityMeters(config, credentials);
       MoveMeters moves = new MoveMeters();
       NodeMeters meters =
@@ -230,6 +241,7 @@ public final class NodeInstance {
     http.close();
     control.close();
     layout.close();
+    restore.close();
     node.shutdown(timeoutMillis);
     server.close();
     if (credentials != null) {

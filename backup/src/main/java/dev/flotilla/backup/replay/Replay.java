@@ -1,0 +1,204 @@
+package dev.flotilla.backup.replay;
+
+import dev.flotilla.kv.KvCopy;
+import dev.flotilla.kv.KvOptions;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.StateAudit;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.mvcc.MvccAudit;
+import dev.flotilla.mvcc.MvccSettings;
+import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.StateMachine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One group's state machine, outside a node.
+ *
+ * <p>A node's own command that this release does not know ends the replay, as it stops a replica. A
+ * client's unknown command is refused, as every replica refused it; otherwise any client could make
+ * a backup unusable. The state hashes show whether that was so.
+ */
+public final class Replay implements AutoCloseable {
+  /** Limits the changes that one apply holds in memory. */
+  private static final int PAGE_BYTES = 1 << 20;
+
+  private static final int PAGE_ENTRIES = 256;
+
+  /** The records of slots as they were when the slots last left the group. */
+  public record Departed(BitSet slots, KvCopy records) {}
+
+  private final Workspace workspace;
+  private final int group;
+  private final String name;
+  private final GroupKind kind;
+  private final KvEngine engine;
+  private final StateMachine machine;
+
+  private final BitSet departedSlots = new BitSet();
+  private @Nullable KvEngine departed;
+  private boolean keepsDeparted;
+
+  /** Starts with an empty state, before the first entry. */
+  public Replay(Workspace workspace, int group, String name, GroupKind kind) throws IOException {
+    this.workspace = workspace;
+    this.group = group;
+    this.name = name;
+    this.kind = kind;
+    engine = workspace.newEngine("replayed/" + group);
+    // Options only decide what a leader proposes.
+    machine =
+        isKv()
+            ? new KvStateMachine(engine, KvOptions.unassigned(), 0)
+            : new MvccStateMachine(engine, MvccSettings.DEFAULT);
+  }
+
+  /** Takes the state of a checkpoint, which is a folder of the workspace. Its files stay. */
+  public void install(String checkpoint) throws ReplayException {
+    try {
+      machine.install(checkpoint);
+    } catch (IllegalStateException | IllegalArgumentException e) {
+      throw new ReplayException("the checkpoint of " + name + " cannot be read: " + e, e);
+    }
+  }
+
+  /**
+   * From now on, saves the records of slots that leave the group. Logs that do not end at one
+   * instant may lack the arrival of those slots in the other group.
+   */
+  public void keepDepartedSlots() {
+    keepsDeparted = isKv();
+  }
+
+  /** Applies entries that follow {@link #position}. */
+  public void apply(List<CommittedEntry> entries) throws IOException {
+    List<CommittedEntry> page = new ArrayList<>();
+    long bytes = 0;
+    for (CommittedEntry entry : entries) {
+      boolean releases =
+          keepsDeparted
+              && !entry.fromClients()
+              && entry.commands().stream().anyMatch(KvCopy::isRelease);
+      if (releases || bytes >= PAGE_BYTES || page.size() == PAGE_ENTRIES) {
+        applyPage(page);
+        page = new ArrayList<>();
+        bytes = 0;
+      }
+      if (releases) {
+        saveFrozenSlots();
+      }
+      page.add(entry);
+      bytes += entry.commands().stream().mapToLong(command -> command.length).sum();
+    }
+    applyPage(page);
+  }
+
+  private void applyPage(List<CommittedEntry> page) throws ReplayException {
+    try {
+      var _ = machine.apply(page);
+    } catch (IllegalStateException | IllegalArgumentException e) {
+      throw new ReplayException(
+          "entries %d to %d of %s cannot be replayed: %s"
+              .formatted(page.getFirst().index(), page.getLast().index(), name, e.getMessage()),
+          e);
+    }
+  }
+
+  private void saveFrozenSlots() throws IOException {
+    if (departed == null) {
+      departed = workspace.newEngine("departed/" + group);
+    }
+    KvCopy copy = new KvCopy(engine);
+    copy.save(copy.frozen(), departed);
+    departedSlots.or(copy.frozen());
+  }
+
+  public void requirePosition(long index, long term) throws ReplayException {
+    if (!position().equals(new AppliedPosition(index, term))) {
+      throw new ReplayException(
+          "%s is at index %d of term %d, not at index %d of term %d"
+              .formatted(name, position().index(), position().term(), index, term),
+          null);
+    }
+  }
+
+  /** Compares the state with that of a replica at the same position. */
+  public void requireHash(long expected) throws ReplayException {
+    if (machine.stateHash() != expected) {
+      throw new ReplayException(
+          "%s has the state hash %016x at index %d, but its replica had %016x"
+              .formatted(name, machine.stateHash(), position().index(), expected),
+          null);
+    }
+  }
+
+  /** Reads every record, and checks the hash, the counts and the indexes against them. Slow. */
+  public void audit() throws ReplayException {
+    StateMachine.Size size = machine.size();
+    boolean matches;
+    if (machine instanceof KvStateMachine kv) {
+      StateAudit audit = kv.audit();
+      matches =
+          audit.indexesMatch()
+              && audit.stateHash() == kv.stateHash()
+              && size.equals(new StateMachine.Size(audit.keys(), audit.keyBytes()));
+    } else {
+      MvccAudit audit = ((MvccStateMachine) machine).audit();
+      matches =
+          audit.stateHash() == machine.stateHash()
+              && size.equals(new StateMachine.Size(audit.keys(), audit.keyBytes()));
+    }
+    if (!matches) {
+      throw new ReplayException(
+          "the records of %s at index %d do not match its hash, its counts or its indexes"
+              .formatted(name, position().index()),
+          null);
+    }
+  }
+
+  public int group() {
+    return group;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public boolean isKv() {
+    return kind != GroupKind.GROUP_KIND_MVCC;
+  }
+
+  public AppliedPosition position() {
+    return machine.applied();
+  }
+
+  public StateMachine machine() {
+    return machine;
+  }
+
+  /** After a write to it, the {@link #machine} must not be used any more. */
+  public KvEngine engine() {
+    return engine;
+  }
+
+  /** See {@link #keepDepartedSlots}. */
+  public Optional<Departed> departed() {
+    return Optional.ofNullable(departed)
+        .map(saved -> new Departed((BitSet) departedSlots.clone(), new KvCopy(saved)));
+  }
+
+  @Override
+  public void close() {
+    machine.close();
+    if (departed != null) {
+      departed.close();
+    }
+  }
+}

@@ -1,0 +1,242 @@
+package dev.flotilla.backup.restore;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.kv.KvCopy;
+import dev.flotilla.kv.KvRestore;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.mvcc.MvccRestore;
+import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.slot.Slots;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the states of a new cluster from replayed groups. Slots go to their owners on the new
+ * ring. Keyspaces are restored whole, by name; one that the backup lacks starts empty.
+ */
+public final class Rebuild {
+  private static final long MICROS_PER_MILLI = 1_000;
+
+  /**
+   * @param stateMillis the time of the replayed state
+   * @param minFloor see {@link Floor}
+   * @param shiftTtl whether keys keep the time that they had left, instead of their deadline
+   * @param generation random, and not 0
+   */
+  public record Options(
+      long nowMicros, long stateMillis, long minFloor, boolean shiftTtl, long generation) {}
+
+  private final List<Replay> old;
+  private final ClusterState founded;
+  private final Options options;
+  private final Workspace workspace;
+  private final ProgressMeter progress;
+  private final SlotSources slots;
+  private final AppliedPosition origin;
+  private final KvSettings settings;
+  private final List<RestoredCluster.Group> built = new ArrayList<>();
+  private final List<KvEngine> opened = new ArrayList<>();
+  private long expiredKeys;
+
+  private Rebuild(
+      List<Replay> old,
+      ClusterState founded,
+      Options options,
+      Workspace workspace,
+      ProgressMeter progress) {
+    this.old = old;
+    this.founded = founded;
+    this.options = options;
+    this.workspace = workspace;
+    this.progress = progress;
+    slots = new SlotSources(old);
+    origin = origin();
+    settings = settings();
+  }
+
+  /**
+   * @param old are used up: their engines may become those of the new groups
+   * @param founded the state that the new cluster file founds
+   */
+  public static RestoredCluster of(
+      List<Replay> old,
+      ClusterState founded,
+      Options options,
+      Workspace workspace,
+      ProgressMeter progress)
+      throws IOException {
+    requireKeyspaces(old.stream().filter(g -> !g.isKv()).map(Replay::name).toList(), founded);
+    Rebuild rebuild = new Rebuild(old, founded, options, workspace, progress);
+    try {
+      return rebuild.build();
+    } catch (IOException | RuntimeException e) {
+      rebuild.opened.forEach(KvEngine::close);
+      throw e;
+    }
+  }
+
+  /** Refuses a cluster file that has no place for one of the backup's keyspaces. */
+  public static void requireKeyspaces(Collection<String> names, ClusterState founded)
+      throws RestoreRefusedException {
+    for (String name : names) {
+      if (founded.groups().values().stream().noneMatch(g -> !isKv(g) && g.getName().equals(name))) {
+        throw new RestoreRefusedException(
+            "the backup has the keyspace %s, and the cluster file has none of that name"
+                .formatted(name),
+            "Add the group %s with kind: mvcc to the file of every node.".formatted(name));
+      }
+    }
+  }
+
+  static boolean isKv(GroupLayout group) {
+    return group.getKind() != GroupKind.GROUP_KIND_MVCC;
+  }
+
+  private AppliedPosition origin() {
+    long highest = slots.highestNumber();
+    long highestTerm = 0;
+    for (Replay replay : old) {
+      highestTerm = Math.max(highestTerm, replay.position().term());
+      if (!replay.isKv()) {
+        highest = Math.max(highest, MvccRestore.highestNumber(replay.engine()));
+      }
+    }
+    long floor = Floor.of(highest, options.stateMillis() * MICROS_PER_MILLI, options.nowMicros());
+    return Floor.origin(Math.max(floor, options.minFloor()), highestTerm);
+  }
+
+  /** Lower limits than the old ones would hide stored keys. */
+  private KvSettings settings() {
+    KvSettings merged = KvSettings.of(founded.settings());
+    for (KvCopy group : slots.groups().values()) {
+      merged =
+          new KvSettings(
+              Math.max(merged.maxKeyBytes(), group.settings().maxKeyBytes()),
+              Math.max(merged.maxValueBytes(), group.settings().maxValueBytes()),
+              merged.sessionWindow(),
+              merged.sessionTtlMillis(),
+              merged.sessionRetiredMillis());
+    }
+    return merged;
+  }
+
+  private RestoredCluster build() throws IOException {
+    requireAllSlots();
+    AccessTable access =
+        AccessTable.parseFrom(inOldMeta(StateKeys.ACCESS).orElse(ByteString.EMPTY));
+    progress.begin(
+        "building the groups", slots.groups().values().stream().mapToLong(KvCopy::keyBytes).sum());
+    for (GroupLayout group : founded.groups().values()) {
+      if (isKv(group)) {
+        buildKv(group);
+      } else if (!isMeta(group)) {
+        buildKeyspace(group);
+      }
+    }
+    GroupLayout meta =
+        founded.groups().values().stream().filter(Rebuild::isMeta).findFirst().orElseThrow();
+    KvEngine engine = newEngine(meta);
+    MvccRestore.rebase(
+        engine, origin, RestoredMeta.keys(founded, origin, options.generation(), settings, access));
+    built.add(new RestoredCluster.Group(meta, engine, 0, 0));
+    progress.end();
+    return new RestoredCluster(origin, options.generation(), built, access, expiredKeys);
+  }
+
+  private static boolean isMeta(GroupLayout group) {
+    return !isKv(group) && group.getName().equals(GroupView.META);
+  }
+
+  private Optional<Replay> keyspace(String name) {
+    return old.stream().filter(group -> !group.isKv() && group.name().equals(name)).findFirst();
+  }
+
+  private Optional<ByteString> inOldMeta(String key) {
+    return keyspace(GroupView.META).flatMap(meta -> MvccRestore.valueOf(meta.engine(), key));
+  }
+
+  /** A slot may be nowhere only if its first owner had not started yet. */
+  private void requireAllSlots() throws IOException {
+    Optional<ByteString> stored = inOldMeta(StateKeys.SLOTS);
+    if (stored.isEmpty()) {
+      return;
+    }
+    ClusterLayout table = ClusterLayout.parseFrom(stored.get());
+    List<Integer> unstarted =
+        slots.groups().entrySet().stream()
+            .filter(group -> group.getValue().epoch() == 0)
+            .map(group -> group.getKey().group())
+            .toList();
+    int[] missing =
+        IntStream.range(0, Slots.COUNT)
+            .filter(slot -> slots.of(slot).isEmpty())
+            .filter(slot -> !unstarted.contains(table.getSlotOwners(slot)))
+            .toArray();
+    if (missing.length > 0) {
+      throw new RestoreRefusedException(
+          "no group has the keys of %d slots at that point; the first is slot %d"
+              .formatted(missing.length, missing[0]),
+          "Choose a time or a backup with --to.");
+    }
+  }
+
+  private void buildKv(GroupLayout group) throws IOException {
+    long nowMillis = options.nowMicros() / MICROS_PER_MILLI;
+    long shiftMillis = options.shiftTtl() ? Math.max(0, nowMillis - options.stateMillis()) : 0;
+    KvRestore restore =
+        new KvRestore(
+            origin,
+            origin.index(),
+            settings,
+            founded.slots().ranges(group.getId()),
+            shiftMillis,
+            0);
+    KvEngine engine = null;
+    for (Map.Entry<Replay, KvCopy> candidate : slots.groups().entrySet()) {
+      KvCopy copy = candidate.getValue();
+      if (!restore.slots().isEmpty() && restore.canReuse(copy) && slots.suppliesOnlyItself(copy)) {
+        engine = candidate.getKey().engine();
+        restore.reuse(engine);
+        progress.advance(copy.keyBytes());
+      }
+    }
+    if (engine == null) {
+      engine = newEngine(group);
+      restore.build(engine, slots::of, progress::advance);
+    }
+    KvCopy result = new KvCopy(engine);
+    expiredKeys += result.expiredBy(Math.max(nowMillis, result.clockMillis()));
+    built.add(new RestoredCluster.Group(group, engine, result.keys(), result.keyBytes()));
+  }
+
+  private void buildKeyspace(GroupLayout group) throws IOException {
+    Optional<Replay> replay = keyspace(group.getName());
+    StateMachine.Size size =
+        replay.map(found -> found.machine().size()).orElse(new StateMachine.Size(0, 0));
+    KvEngine engine = replay.isPresent() ? replay.get().engine() : newEngine(group);
+    MvccRestore.rebase(engine, origin);
+    built.add(new RestoredCluster.Group(group, engine, size.keys(), size.bytes()));
+  }
+
+  private KvEngine newEngine(GroupLayout group) throws IOException {
+    opened.add(workspace.newEngine("built/" + group.getId()));
+    return opened.getLast();
+  }
+}

@@ -1,0 +1,67 @@
+package dev.flotilla.backup.restore;
+
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.backup.seed.SeedFiles;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.proto.restore.v1.Seed;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The first states of a restored cluster. Some engines belong to the replays, which must stay open.
+ *
+ * @param origin the position of every state; its index is the {@link Floor}
+ * @param groups {@code meta} last
+ * @param expiredKeys sharded keys whose time to live has run out by now
+ */
+public record RestoredCluster(
+    AppliedPosition origin,
+    long generation,
+    List<Group> groups,
+    AccessTable access,
+    long expiredKeys)
+    implements AutoCloseable {
+
+  /**
+   * @param bytes of the keys and values
+   */
+  public record Group(GroupLayout layout, KvEngine engine, long keys, long bytes) {}
+
+  /**
+   * Writes a checkpoint of each group.
+   *
+   * @param source what was restored, for operators
+   */
+  public List<SeedFiles> seeds(Workspace workspace, String source) throws IOException {
+    List<SeedFiles> seeds = new ArrayList<>();
+    for (Group group : groups) {
+      GroupLayout layout = group.layout();
+      String folder = workspace.emptyFolder("seeds/" + layout.getId());
+      group.engine().checkpoint(folder);
+      Seed seed =
+          Seed.newBuilder()
+              .setGroup(layout.getId())
+              .setName(layout.getName())
+              .setKind(layout.getKind())
+              .setIndex(origin.index())
+              .setTerm(origin.term())
+              .addAllVoters(
+                  layout.getMembers().getMembersList().stream().map(Member::getNode).toList())
+              .setGeneration(generation)
+              .setSource(source)
+              .build();
+      seeds.add(SeedFiles.of(seed, workspace.disk(), folder));
+    }
+    return seeds;
+  }
+
+  @Override
+  public void close() {
+    groups.forEach(group -> group.engine().close());
+  }
+}

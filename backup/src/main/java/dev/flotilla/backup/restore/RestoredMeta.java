@@ -1,0 +1,55 @@
+package dev.flotilla.backup.restore;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.GroupEpoch;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The keys of a restored {@code meta}: those of a new cluster, and the users and roles. All else in
+ * the old one was about nodes and processes that are gone.
+ */
+final class RestoredMeta {
+  private RestoredMeta() {}
+
+  /**
+   * @param founded what the cluster file founds
+   */
+  static SortedMap<String, ByteString> keys(
+      ClusterState founded,
+      AppliedPosition origin,
+      long generation,
+      KvSettings settings,
+      AccessTable access) {
+    SortedMap<String, MessageLite> changed = new TreeMap<>();
+    ClusterLayout.Builder table = founded.table().toBuilder().setEpoch(origin.index());
+    for (GroupLayout group : founded.groups().values()) {
+      GroupLayout.Builder restored = group.toBuilder();
+      // Routers keep the members with the highest position.
+      restored.getMembersBuilder().setTerm(origin.term()).setIndex(origin.index());
+      changed.put(StateKeys.GROUPS + group.getId(), restored.build());
+      if (Rebuild.isKv(group)) {
+        table.addGroupEpochs(
+            GroupEpoch.newBuilder().setGroup(group.getId()).setEpoch(origin.index()));
+      }
+    }
+    changed.put(StateKeys.SLOTS, table.build());
+    changed.put(StateKeys.SETTINGS, settings.toProto());
+    // Also when it is empty: a running balancer takes rules only from a newer write.
+    changed.put(StateKeys.ACCESS, access);
+
+    SortedMap<String, ByteString> keys = new TreeMap<>();
+    founded.copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
+    changed.forEach((key, record) -> keys.put(key, record.toByteString()));
+    keys.put(StateKeys.GENERATION, ByteString.copyFromUtf8(Long.toHexString(generation)));
+    return keys;
+  }
+}

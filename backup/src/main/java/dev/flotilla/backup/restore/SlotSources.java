@@ -1,0 +1,74 @@
+package dev.flotilla.backup.restore;
+
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.kv.KvCopy;
+import dev.flotilla.slot.Slots;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the newest records of each slot are. During a move two groups have all of them, and logs
+ * that end at different times may leave more copies. A slot's revision moves with it, so the copy
+ * with the highest revision is the newest. At a cut that is the owner's, or equal to it.
+ */
+final class SlotSources {
+  private final Map<Replay, KvCopy> groups = new LinkedHashMap<>();
+  private final @Nullable KvCopy[] sources = new @Nullable KvCopy[Slots.COUNT];
+  private final long[] revisions = new long[Slots.COUNT];
+
+  SlotSources(List<Replay> replayed) {
+    for (Replay replay : replayed) {
+      if (replay.isKv()) {
+        KvCopy copy = new KvCopy(replay.engine());
+        groups.put(replay, copy);
+        offer(copy, copy.complete());
+      }
+    }
+    for (Replay replay : groups.keySet()) {
+      replay.departed().ifPresent(left -> offer(left.records(), left.slots()));
+    }
+  }
+
+  private void offer(KvCopy copy, BitSet slots) {
+    slots.stream()
+        .forEach(slot -> {
+          long revision = copy.revisionOf(slot);
+          // A command without effect changes a session and no revision.
+          if (sources[slot] == null
+              || revision > revisions[slot]
+              || (revision == revisions[slot] && copy.serves(slot))) {
+            sources[slot] = copy;
+            revisions[slot] = revision;
+          }
+        });
+  }
+
+  Optional<KvCopy> of(int slot) {
+    return Optional.ofNullable(sources[slot]);
+  }
+
+  Map<Replay, KvCopy> groups() {
+    return groups;
+  }
+
+  /** Whether the group is the source of the slots that it owns, and of no others. */
+  boolean suppliesOnlyItself(KvCopy group) {
+    BitSet supplied = new BitSet();
+    for (int slot = 0; slot < Slots.COUNT; slot++) {
+      supplied.set(slot, group.equals(sources[slot]));
+    }
+    return supplied.equals(group.owned());
+  }
+
+  long highestNumber() {
+    long highest = groups.values().stream().mapToLong(KvCopy::highestNumber).max().orElse(0);
+    for (long revision : revisions) {
+      highest = Math.max(highest, revision);
+    }
+    return highest;
+  }
+}

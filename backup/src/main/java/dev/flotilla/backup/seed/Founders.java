@@ -1,0 +1,129 @@
+package dev.flotilla.backup.seed;
+
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.raft.v1.SnapshotFile;
+import dev.flotilla.proto.restore.v1.Seed;
+import dev.flotilla.proto.restore.v1.SeedChunk;
+import dev.flotilla.proto.restore.v1.SeedId;
+import dev.flotilla.proto.restore.v1.SeedList;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFile;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/**
+ * Gives seeds to nodes. {@link #stage} is slow and changes no replica, so call it for all seeds
+ * before the first {@link #found}. All methods block, and may be repeated.
+ *
+ * @param nodes by id; includes the voters of all seeds
+ */
+public record Founders(Map<Integer, SeedNode> nodes) {
+  private static final int CHUNK_BYTES = 1 << 20;
+  private static final int CHUNKS_IN_FLIGHT = 4;
+
+  private record Call<T>(SeedNode node, CompletableFuture<T> answer) {
+    T await() throws FounderException {
+      try {
+        return answer.join();
+      } catch (CompletionException e) {
+        Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+        Status status = Status.fromThrowable(cause);
+        String why = Objects.requireNonNullElse(status.getDescription(), cause.toString());
+        boolean silent =
+            status.getCode() == Status.Code.UNAVAILABLE
+                || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+        throw new FounderException(
+            node.name() + (silent ? " does not answer: " : " refuses: ") + why, cause);
+      }
+    }
+  }
+
+  public NodeStatus status(int node) throws FounderException {
+    return new Call<>(node(node), node(node).status()).await();
+  }
+
+  public SeedList list(int node) throws FounderException {
+    return new Call<>(node(node), node(node).list()).await();
+  }
+
+  /**
+   * Sends a seed to all its voters at once; durable there on return.
+   *
+   * @param progress is advanced by {@link SeedFiles#bytes}
+   */
+  public void stage(SeedFiles files, ProgressMeter progress) throws IOException {
+    Seed seed = files.seed();
+    await(call(seed, node -> node.begin(seed)));
+    Deque<List<Call<?>>> inFlight = new ArrayDeque<>();
+    for (int i = 0; i < seed.getFilesCount(); i++) {
+      SnapshotFile file = seed.getFiles(i);
+      try (DiskFile open =
+          files.disk().open(files.folder() + "/" + file.getName(), Disk.OpenMode.READ)) {
+        for (long offset = 0; offset < file.getSizeBytes(); offset += CHUNK_BYTES) {
+          byte[] data = new byte[(int) Math.min(CHUNK_BYTES, file.getSizeBytes() - offset)];
+          open.read(offset, ByteBuffer.wrap(data));
+          SeedChunk chunk =
+              SeedChunk.newBuilder()
+                  .setSeed(idOf(seed))
+                  .setFile(i)
+                  .setOffset(offset)
+                  .setData(UnsafeByteOperations.unsafeWrap(data))
+                  .build();
+          if (inFlight.size() == CHUNKS_IN_FLIGHT) {
+            await(inFlight.remove());
+          }
+          inFlight.add(call(seed, node -> node.write(chunk)));
+          progress.advance(data.length);
+        }
+      }
+    }
+    for (List<Call<?>> calls : inFlight) {
+      await(calls);
+    }
+    await(call(seed, node -> node.seal(idOf(seed))));
+  }
+
+  /** Has the voters found the group. It elects a leader once all of them have. */
+  public void found(Seed seed) throws FounderException {
+    await(call(seed, node -> node.found(idOf(seed))));
+  }
+
+  /** Has the voters forget the seed: after the group has a leader, or to give up before it. */
+  public void discard(Seed seed) throws FounderException {
+    await(call(seed, node -> node.discard(idOf(seed))));
+  }
+
+  private static SeedId idOf(Seed seed) {
+    return SeedId.newBuilder().setGroup(seed.getGroup()).setIndex(seed.getIndex()).build();
+  }
+
+  private SeedNode node(int id) {
+    return Objects.requireNonNull(nodes.get(id), () -> "no connection to node " + id);
+  }
+
+  private List<Call<?>> call(Seed seed, Function<SeedNode, CompletableFuture<?>> call) {
+    List<Call<?>> calls = new ArrayList<>();
+    for (int voter : seed.getVotersList()) {
+      calls.add(new Call<>(node(voter), call.apply(node(voter))));
+    }
+    return calls;
+  }
+
+  private static void await(List<Call<?>> calls) throws FounderException {
+    for (Call<?> call : calls) {
+      call.await();
+    }
+  }
+}

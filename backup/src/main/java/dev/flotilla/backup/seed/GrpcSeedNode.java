@@ -1,0 +1,107 @@
+package dev.flotilla.backup.seed;
+
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
+import dev.flotilla.proto.admin.v1.AdminGrpc;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.proto.restore.v1.ListSeedsRequest;
+import dev.flotilla.proto.restore.v1.RestoreGrpc;
+import dev.flotilla.proto.restore.v1.Seed;
+import dev.flotilla.proto.restore.v1.SeedChunk;
+import dev.flotilla.proto.restore.v1.SeedId;
+import dev.flotilla.proto.restore.v1.SeedList;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** A {@link SeedNode} over gRPC. Connects on first use. */
+public final class GrpcSeedNode implements SeedNode, AutoCloseable {
+  private static final Duration CALL = Duration.ofMinutes(2);
+
+  /** The node reads and syncs the whole state. */
+  private static final Duration SEAL = Duration.ofHours(1);
+
+  private final String name;
+  private final ManagedChannel channel;
+
+  public GrpcSeedNode(String name, String address, Network network) {
+    this.name = name;
+    this.channel = network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build();
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> status() {
+    return call(AdminGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), CALL);
+  }
+
+  @Override
+  public CompletableFuture<SeedList> list() {
+    return call(RestoreGrpc.getListSeedsMethod(), ListSeedsRequest.getDefaultInstance(), CALL);
+  }
+
+  @Override
+  public CompletableFuture<?> begin(Seed seed) {
+    return call(RestoreGrpc.getBeginMethod(), seed, CALL);
+  }
+
+  @Override
+  public CompletableFuture<?> write(SeedChunk chunk) {
+    return call(RestoreGrpc.getWriteMethod(), chunk, CALL);
+  }
+
+  @Override
+  public CompletableFuture<?> seal(SeedId seed) {
+    return call(RestoreGrpc.getSealMethod(), seed, SEAL);
+  }
+
+  @Override
+  public CompletableFuture<?> found(SeedId seed) {
+    return call(RestoreGrpc.getFoundMethod(), seed, CALL);
+  }
+
+  @Override
+  public CompletableFuture<?> discard(SeedId seed) {
+    return call(RestoreGrpc.getDiscardMethod(), seed, CALL);
+  }
+
+  private <Q, A> CompletableFuture<A> call(
+      MethodDescriptor<Q, A> method, Q request, Duration limit) {
+    CompletableFuture<A> answer = new CompletableFuture<>();
+    CallOptions options =
+        CallOptions.DEFAULT.withDeadlineAfter(limit.toSeconds(), TimeUnit.SECONDS);
+    ClientCalls.asyncUnaryCall(
+        channel.newCall(method, options),
+        request,
+        new StreamObserver<>() {
+          @Override
+          public void onNext(A value) {
+            answer.complete(value);
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            answer.completeExceptionally(failure);
+          }
+
+          @Override
+          public void onCompleted() {}
+        });
+    return answer;
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+}

@@ -1,0 +1,144 @@
+package dev.flotilla.kv;
+
+import dev.flotilla.kv.Transfer.Phase;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.stream.LongStream;
+
+/**
+ * Reads the stored state of a group that is not running, for a restore. Make a new one after the
+ * engine's content has changed.
+ */
+public final class KvCopy {
+  private static final byte[] EMPTY = new byte[0];
+
+  private final KvEngine engine;
+  private final KvState state;
+
+  public KvCopy(KvEngine engine) {
+    this.engine = engine;
+    this.state = new KvState(engine, 0);
+  }
+
+  /** Whether a node's own command ends the ownership of frozen slots, whose records then go. */
+  public static boolean isRelease(byte[] command) {
+    MoveCommand step = MoveExecutor.parse(command);
+    return step != null && step.hasRelease();
+  }
+
+  /** The slots that the group owns, including frozen ones. */
+  public BitSet owned() {
+    BitSet owned = new BitSet();
+    state.slotTable().forEachOwned(owned::set);
+    return owned;
+  }
+
+  public boolean serves(int slot) {
+    return state.serves(slot);
+  }
+
+  /** The slots of which the group has every record, as of some moment in the slot's history. */
+  public BitSet complete() {
+    BitSet complete = owned();
+    Transfers moves = state.transfers();
+    if (moves.incoming().phase() == Phase.READY) {
+      complete.or(moves.incoming().slots());
+    }
+    if (moves.outgoing().phase() == Phase.RELEASED) {
+      complete.or(moves.outgoing().slots());
+    }
+    return complete;
+  }
+
+  /** The slots that wait for the decision of a move out of the group. */
+  public BitSet frozen() {
+    Transfer outgoing = state.transfers().outgoing();
+    return outgoing.phase() == Phase.FROZEN ? (BitSet) outgoing.slots().clone() : new BitSet();
+  }
+
+  /** Whether nothing is left of any move. */
+  boolean isSettled() {
+    return state.transfers().outgoing().slots().isEmpty()
+        && state.transfers().incoming().slots().isEmpty()
+        && !state.deferred().canResume();
+  }
+
+  /** Rises with every write to the slot, in whichever group. */
+  public long revisionOf(int slot) {
+    byte[] record = engine.get(KeyCodec.slot(slot));
+    return record == null ? 0 : RecordFormat.slotRevision(record);
+  }
+
+  /** The highest of the log index, the epoch and the revisions of the complete slots. */
+  public long highestNumber() {
+    return LongStream.concat(
+            LongStream.of(state.applied().index(), epoch()),
+            complete().stream().mapToLong(this::revisionOf))
+        .max()
+        .orElseThrow();
+  }
+
+  public long epoch() {
+    return state.slotTable().epoch();
+  }
+
+  public KvSettings settings() {
+    return state.slotTable().settings();
+  }
+
+  public long clockMillis() {
+    return state.clockMillis();
+  }
+
+  /** Includes the keys of slots that are not served, and expired keys that are still stored. */
+  public long keys() {
+    return state.keys();
+  }
+
+  public long keyBytes() {
+    return state.keyBytes();
+  }
+
+  /** How many stored keys have a deadline at this time or before. */
+  public long expiredBy(long millis) {
+    long[] count = {0};
+    int recordAt = RecordKeys.expiry(0, EMPTY).length;
+    engine.scan(
+        RecordKeys.expiry(0, EMPTY),
+        RecordKeys.expiry(millis + 1, EMPTY),
+        (key, _) -> {
+          byte[] record = Arrays.copyOfRange(key, recordAt, key.length);
+          count[0] += KeyCodec.typeOf(record) == KeyCodec.TYPE_DATA ? 1 : 0;
+          return true;
+        });
+    return count[0];
+  }
+
+  /**
+   * Copies the records of slots into an engine that holds nothing but such copies, in place of
+   * earlier ones. Only {@link #revisionOf} and {@link KvRestore#build} can use that engine.
+   */
+  public void save(BitSet slots, KvEngine into) {
+    BulkWriter writer = new BulkWriter(into);
+    slots.stream()
+        .forEach(slot -> {
+          writer.clear(RecordKeys.allocate(slot, 0), RecordKeys.allocate(slot + 1, 0));
+          scan(
+              slot,
+              slot + 1,
+              (key, value) -> {
+                writer.put(key, value);
+                return true;
+              });
+        });
+    writer.finish();
+  }
+
+  /** Visits the records of the slots from one (inclusive) to another (exclusive). */
+  void scan(int fromSlot, int toSlot, KvEngine.Visitor visitor) {
+    engine.scan(RecordKeys.allocate(fromSlot, 0), RecordKeys.allocate(toSlot, 0), visitor);
+  }
+}

@@ -1,0 +1,281 @@
+package dev.flotilla.raft.replica;
+
+import dev.flotilla.proto.raft.v1.SnapshotFile;
+import dev.flotilla.proto.restore.v1.Seed;
+import dev.flotilla.proto.restore.v1.SeedChunk;
+import dev.flotilla.proto.restore.v1.SeedId;
+import dev.flotilla.proto.restore.v1.SeedList;
+import dev.flotilla.raft.core.Member;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.DiskFiles;
+import dev.flotilla.raft.snapshot.CheckpointFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The states on which a node founds groups. A seed is a folder with the file {@code SEED} and a
+ * checkpoint in {@code files}. Its name tells how far it has come, so each step is one rename:
+ *
+ * <pre>
+ * seeds/g7.incoming   is being received; deleted by the next start
+ * seeds/g7.sealed     is complete and durable
+ * seeds/g7.founding   replaces the group's replica whenever that is opened
+ * seeds/g7.founded    has become the replica; only SEED stays, until the operator's command ends
+ * </pre>
+ *
+ * <p>A replica sends no message while its seed is {@code founding}. So after a crash it is made
+ * again from the start, and forgets no vote (H50).
+ *
+ * <p>An instance receives seeds, on one thread. It throws {@link IllegalArgumentException} for a
+ * request that is invalid, or is not for the current seed.
+ */
+public final class Seeds {
+  private static final String FOLDER = "seeds";
+  private static final String INCOMING = ".incoming";
+  private static final String SEALED = ".sealed";
+  private static final String FOUNDING = ".founding";
+  private static final String FOUNDED = ".founded";
+  private static final String RECORD = "/SEED";
+  private static final String FILES = "/files";
+  private static final int MAX_RECORD_BYTES = 8 << 20;
+
+  /** Leaves room for more entries and elections than any group has. */
+  private static final long MAX_POSITION = 1L << 62;
+
+  /** What the log and the engine need besides the seed. */
+  private static final long SPARE_BYTES = 64 << 20;
+
+  private final Disk disk;
+  private final int node;
+  private final Map<Integer, Seed> incoming = new HashMap<>();
+
+  public Seeds(Disk disk, int node) {
+    this.disk = disk;
+    this.node = node;
+  }
+
+  // ---------------------------------------------------------------- receiving
+
+  /** Starts to receive a seed, in place of any earlier one of its group. */
+  public void begin(Seed seed) throws IOException {
+    int group = seed.getGroup();
+    require(group > 0 && !seed.getName().isEmpty(), "the seed names no group");
+    require(isPosition(seed.getIndex()) && isPosition(seed.getTerm()), "invalid index or term");
+    require(
+        seed.getVotersList().contains(node)
+            && seed.getVotersList().stream().allMatch(id -> id > 0 && id <= Member.MAX_NODE),
+        "node " + node + " is not among the seed's voters, or they are invalid");
+    Optional<String> error = CheckpointFiles.validationError(seed.getFilesList());
+    require(error.isEmpty(), error.orElse(""));
+    require(!disk.exists(path(group, FOUNDING)), "the node is founding " + seed.getName());
+    incoming.remove(group);
+    delete(disk, group, SEALED);
+    delete(disk, group, FOUNDED);
+    disk.deleteRecursively(path(group, INCOMING));
+    long bytes = seed.getFilesList().stream().mapToLong(SnapshotFile::getSizeBytes).sum();
+    long free = disk.usableBytes();
+    require(
+        free - SPARE_BYTES >= bytes,
+        "%s needs %d bytes, and the disk has %d".formatted(seed.getName(), bytes, free));
+    disk.createDirectories(path(group, INCOMING) + FILES);
+    for (SnapshotFile file : seed.getFilesList()) {
+      disk.open(incomingFile(group, file), Disk.OpenMode.CREATE_NEW).close();
+    }
+    incoming.put(group, seed);
+  }
+
+  private static boolean isPosition(long number) {
+    return number > 0 && number <= MAX_POSITION;
+  }
+
+  public void write(SeedChunk chunk) throws IOException {
+    Seed seed = incoming(chunk.getSeed());
+    require(chunk.getFile() >= 0 && chunk.getFile() < seed.getFilesCount(), "no such file");
+    SnapshotFile file = seed.getFiles(chunk.getFile());
+    require(
+        chunk.getOffset() >= 0 && chunk.getOffset() <= file.getSizeBytes() - chunk.getData().size(),
+        "the chunk lies outside " + file.getName());
+    try (DiskFile open = disk.open(incomingFile(seed.getGroup(), file), Disk.OpenMode.READ_WRITE)) {
+      open.write(chunk.getOffset(), chunk.getData().asReadOnlyByteBuffer());
+    }
+  }
+
+  /** Checks the received files. Durable on return. After a failure the seed must be sent again. */
+  public void seal(SeedId id) throws IOException {
+    Seed seed = incoming(id);
+    int group = seed.getGroup();
+    incoming.remove(group); // a failed sync is not retried (H32)
+    String folder = path(group, INCOMING);
+    for (SnapshotFile file : seed.getFilesList()) {
+      require(
+          CheckpointFiles.syncAndDescribe(disk, folder + FILES, file.getName()).equals(file),
+          file.getName() + " of " + seed.getName() + " does not match its checksum");
+    }
+    disk.syncDirectory(folder + FILES);
+    byte[] body = seed.toByteArray();
+    ByteBuffer record = ByteBuffer.allocate(Integer.BYTES + body.length);
+    record.putInt(DiskFiles.crc32c(ByteBuffer.wrap(body))).put(body);
+    DiskFiles.write(disk, folder + RECORD, record.flip());
+    disk.syncDirectory(folder);
+    rename(disk, group, INCOMING, SEALED);
+  }
+
+  /** Deletes a seed that is not being founded, or the record of one that was. */
+  public void discard(SeedId id) throws IOException {
+    for (String stage : new String[] {SEALED, FOUNDED}) {
+      if (read(disk, id.getGroup(), stage).filter(seed -> is(seed, id)).isPresent()) {
+        delete(disk, id.getGroup(), stage);
+      }
+    }
+  }
+
+  /** A seed that is being founded counts as sealed. */
+  public SeedList list() throws IOException {
+    SeedList.Builder list = SeedList.newBuilder();
+    for (int group : groups(disk, "\\.[a-z]+")) {
+      // In the order of the renames, so that one which happens meanwhile hides nothing.
+      Optional<Seed> sealed = read(disk, group, SEALED);
+      (sealed.isPresent() ? sealed : read(disk, group, FOUNDING)).ifPresent(list::addSealed);
+      read(disk, group, FOUNDED).ifPresent(list::addFounded);
+    }
+    return list.build();
+  }
+
+  public static boolean is(Seed seed, SeedId id) {
+    return seed.getGroup() == id.getGroup() && seed.getIndex() == id.getIndex();
+  }
+
+  private Seed incoming(SeedId id) {
+    Seed seed = incoming.get(id.getGroup());
+    if (seed == null || !is(seed, id)) {
+      throw new IllegalArgumentException(
+          "the node is not receiving this state: it has restarted, or another command has begun");
+    }
+    return seed;
+  }
+
+  private static String incomingFile(int group, SnapshotFile file) {
+    return path(group, INCOMING) + FILES + "/" + file.getName();
+  }
+
+  private static void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new IllegalArgumentException(problem);
+    }
+  }
+
+  // ---------------------------------------------------------------- founding
+
+  /** Decides that the sealed seed replaces the group's replica. Durable on return. */
+  public static void decide(Disk disk, int group) throws IOException {
+    if (disk.exists(path(group, FOUNDING))) {
+      disk.syncDirectory(FOLDER);
+    } else if (disk.exists(path(group, SEALED))) {
+      rename(disk, group, SEALED, FOUNDING);
+    } else {
+      throw new IllegalArgumentException("the node has no state for group " + group);
+    }
+  }
+
+  /** The groups whose replicas must be made from their seeds. */
+  public static SortedSet<Integer> decided(Disk disk) throws IOException {
+    return groups(disk, Pattern.quote(FOUNDING));
+  }
+
+  /** Where the log begins, if the group's replica must be made from its seed. */
+  public static Optional<SnapshotMeta> decidedBase(Disk disk, int group) throws IOException {
+    if (!disk.exists(path(group, FOUNDING))) {
+      return Optional.empty();
+    }
+    // After a crash between rename and fsync, the decision may not be durable yet.
+    disk.syncDirectory(FOLDER);
+    Seed seed =
+        read(disk, group, FOUNDING)
+            .orElseThrow(() -> new IOException(path(group, FOUNDING) + RECORD + " is damaged"));
+    Membership voters = Membership.ofVoters(new TreeSet<>(seed.getVotersList()));
+    return Optional.of(SnapshotMeta.first(seed.getIndex(), seed.getTerm(), voters));
+  }
+
+  /** The checkpoint of a decided seed. */
+  public static String checkpoint(int group) {
+    return path(group, FOUNDING) + FILES;
+  }
+
+  /** The replica is durable, and may send messages on return. Does nothing without a seed. */
+  public static void finish(Disk disk, int group) throws IOException {
+    if (disk.exists(path(group, FOUNDING))) {
+      rename(disk, group, FOUNDING, FOUNDED);
+      disk.deleteRecursively(path(group, FOUNDED) + FILES);
+    }
+  }
+
+  /** Deletes what a crash has left. Call it before any replica is opened. */
+  public static void clean(Disk disk) throws IOException {
+    if (!disk.exists(FOLDER)) {
+      return;
+    }
+    // A replica must not send messages while the end of its founding could still be undone.
+    disk.syncDirectory(FOLDER);
+    for (int group : groups(disk, Pattern.quote(INCOMING))) {
+      disk.deleteRecursively(path(group, INCOMING));
+    }
+    for (int group : groups(disk, Pattern.quote(FOUNDED))) {
+      disk.deleteRecursively(path(group, FOUNDED) + FILES);
+    }
+  }
+
+  // ---------------------------------------------------------------- folders
+
+  private static String path(int group, String stage) {
+    return FOLDER + "/g" + group + stage;
+  }
+
+  private static void rename(Disk disk, int group, String from, String to) throws IOException {
+    disk.rename(path(group, from), path(group, to));
+    disk.syncDirectory(FOLDER);
+  }
+
+  /** Renames first, so that a crash leaves no partial seed under a valid name. */
+  private static void delete(Disk disk, int group, String stage) throws IOException {
+    if (disk.exists(path(group, stage))) {
+      disk.deleteRecursively(path(group, INCOMING));
+      rename(disk, group, stage, INCOMING);
+      disk.deleteRecursively(path(group, INCOMING));
+    }
+  }
+
+  /** Empty when it is missing or damaged. */
+  private static Optional<Seed> read(Disk disk, int group, String stage) throws IOException {
+    String path = path(group, stage) + RECORD;
+    if (!disk.exists(path)) {
+      return Optional.empty();
+    }
+    ByteBuffer record = DiskFiles.read(disk, path, MAX_RECORD_BYTES);
+    return record.remaining() >= Integer.BYTES
+            && record.getInt() == DiskFiles.crc32c(record.duplicate())
+        ? Optional.of(Seed.parseFrom(record))
+        : Optional.empty();
+  }
+
+  private static SortedSet<Integer> groups(Disk disk, String stagePattern) throws IOException {
+    Pattern names = Pattern.compile("g(\\d{1,9})" + stagePattern);
+    SortedSet<Integer> groups = new TreeSet<>();
+    for (String name : disk.list(FOLDER)) {
+      Matcher matcher = names.matcher(name);
+      if (matcher.matches()) {
+        groups.add(Integer.parseInt(matcher.group(1)));
+      }
+    }
+    return groups;
+  }
+}

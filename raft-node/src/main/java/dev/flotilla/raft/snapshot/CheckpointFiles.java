@@ -1,0 +1,44 @@
+package dev.flotilla.raft.snapshot;
+
+import dev.flotilla.proto.raft.v1.SnapshotFile;
+import dev.flotilla.proto.raft.v1.SnapshotManifest;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFile;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Names, sizes and checksums of a checkpoint's files. */
+public final class CheckpointFiles {
+  private CheckpointFiles() {}
+
+  public static SnapshotFile describe(Disk disk, String directory, String name) throws IOException {
+    try (DiskFile file = disk.open(directory + "/" + name, Disk.OpenMode.READ)) {
+      return describe(file, name);
+    }
+  }
+
+  /** Also syncs the file, because its writer may not have done so (H39). */
+  public static SnapshotFile syncAndDescribe(Disk disk, String directory, String name)
+      throws IOException {
+    try (DiskFile file = disk.open(directory + "/" + name, Disk.OpenMode.READ)) {
+      file.sync();
+      return describe(file, name);
+    }
+  }
+
+  private static SnapshotFile describe(DiskFile file, String name) throws IOException {
+    ChecksumReader reader = new ChecksumReader(file, false);
+    reader.advance(Long.MAX_VALUE);
+    return SnapshotFile.newBuilder()
+        .setName(name)
+        .setSizeBytes(reader.size())
+        .setCrc32C(reader.crc32c())
+        .build();
+  }
+
+  /** Why a list from another process cannot become files; empty when it can. */
+  public static Optional<String> validationError(List<SnapshotFile> files) {
+    return ManifestFile.fileListError(SnapshotManifest.newBuilder().addAllFiles(files).build());
+  }
+}

@@ -1,0 +1,47 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.raft.env.NodeLevel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps a node from acting on the {@code meta} of another generation. A node from before a restore
+ * would register itself there, and delete replicas that may hold the last copy of lost writes.
+ *
+ * @param knownRevision of the last state that the node has taken
+ */
+record GenerationCheck(
+    String node,
+    NodeLevel identity,
+    LongSupplier knownRevision,
+    Consumer<Dismissal> dismiss,
+    Consumer<MetaCopy> next)
+    implements Consumer<MetaCopy> {
+
+  @Override
+  public void accept(MetaCopy copy) {
+    long generation = ClusterState.generationOf(copy);
+    if (join(generation)) {
+      next.accept(copy);
+    } else if (generation != 0 && copy.revision() > knownRevision.getAsLong()) {
+      dismiss.accept(
+          new Dismissal(
+              false,
+              ("The cluster was restored from a backup, and %s has data from before that. Keep its"
+                      + " folder if you need those writes. With an empty folder it joins again.")
+                  .formatted(node)));
+    }
+  }
+
+  private boolean join(long generation) {
+    try {
+      return generation == identity.generation() || identity.joinGeneration(generation);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
