@@ -30,7 +30,10 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.control.cluster.GrpcHeartbeats;
 import dev.flotilla.control.cluster.LayoutRefresh;
+import dev.flotilla.control.health.BalancerHeartbeats;
+import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
@@ -142,6 +145,9 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
     closers.push(admin::close);
+    GrpcHeartbeats heartbeats = new GrpcHeartbeats(network);
+    closers.push(heartbeats::close);
+    new BalancerHeartbeats(router::layout, heartbeats, environment, HealthSettings.DEFAULT).start();
     AuditTrail audit = new AuditTrail(options.audit(), options.auditSink(), registry);
     closers.push(audit::close);
     ClusterWatch watch =

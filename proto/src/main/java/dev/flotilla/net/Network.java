@@ -253,9 +253,17 @@ public final class Network implements AutoCloseable {
             .channelFactory(this::newDialedChannel);
   }
 
+  /** A builder of a channel whose retransmissions are counted. */
+  public NettyChannelBuilder channelBuilder(
+      NodeAddress address, EventLoop loop, Retransmissions counter) {
+    return channelBuilder(address, loop).channelFactory(() -> counter.watch(newDialedChannel()));
+  }
+
   private Channel newDialedChannel() {
     Channel channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
-    dialed.add(channel);
+    if (credentials != null) {
+      dialed.add(channel);
+    }
     return channel;
   }
 

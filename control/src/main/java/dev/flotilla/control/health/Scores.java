@@ -56,7 +56,7 @@ public final class Scores {
         share -> "its process is paused or gets no CPU " + percent(share) + " of the time");
     measure(
         Symptom.SYMPTOM_PACKET_LOSS,
-        0.015,
+        0.01,
         status -> links.share(status.getNode(), LinkReport::getLost),
         share -> "its network loses packets: " + percent(share) + " of its heartbeats are resent");
     measure(

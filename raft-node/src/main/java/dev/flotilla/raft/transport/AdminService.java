@@ -32,9 +32,12 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final NodeHandler node;
   private final NodeLevel level;
   private final Supplier<List<String>> oldClients;
+  private final HealthSource health;
   private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
 
-  AdminService(NodeHandler node, NodeLevel level, Supplier<List<String>> oldClients) {
+  AdminService(
+      NodeHandler node, NodeLevel level, Supplier<List<String>> oldClients, HealthSource health) {
+    this.health = health;
     this.oldClients = oldClients;
     this.node = node;
     this.level = level;
@@ -44,7 +47,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
     balancers.asked(MethodAccess.caller(), request);
     CompletableFuture<NodeStatus> status =
-        node.status(request.getStateHash()).thenApply(this::withLevel);
+        node.status(request.getStateHash()).thenApply(this::complete);
     answer(
         request.hasEventsAfter()
             ? status.thenApply(found ->
@@ -53,8 +56,10 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         reply);
   }
 
-  private NodeStatus withLevel(NodeStatus status) {
-    return status.toBuilder()
+  private NodeStatus complete(NodeStatus status) {
+    NodeStatus.Builder completed = status.toBuilder();
+    health.report().ifPresent(completed::setHealth);
+    return completed
         .setNewestLevel(Levels.NEWEST)
         .setFormat(level.format())
         .setLevel(level.level())

@@ -12,6 +12,7 @@ import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
+import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.restore.v1.RestoreGrpc;
 import dev.flotilla.tls.CertificateIdentity;
@@ -47,6 +48,7 @@ final class MethodAccess implements ServerInterceptor {
           // Leaders write the members of their groups to the group meta.
           row(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           row(ControlGrpc.getExchangeMethod(), NODE),
+          row(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
           row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR),
           // The driver asks for the status and moves replicas.
           row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR),

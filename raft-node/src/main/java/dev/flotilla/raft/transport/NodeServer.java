@@ -26,12 +26,15 @@ public final class NodeServer implements AutoCloseable {
 
   private final Server server;
   private final ClientService clients;
+  private final HeartbeatService heartbeats;
   private final RefusedCalls refused;
   private final int port;
 
-  private NodeServer(Server server, ClientService clients, RefusedCalls refused) {
+  private NodeServer(
+      Server server, ClientService clients, HeartbeatService heartbeats, RefusedCalls refused) {
     this.server = server;
     this.clients = clients;
+    this.heartbeats = heartbeats;
     this.refused = refused;
     this.port = server.getPort();
   }
@@ -54,7 +57,15 @@ public final class NodeServer implements AutoCloseable {
       Network network,
       boolean adminFromAnywhere)
       throws IOException {
-    return start(listen, layout, transport, node, network, adminFromAnywhere, CallRules.NONE);
+    return start(
+        listen,
+        layout,
+        transport,
+        node,
+        network,
+        adminFromAnywhere,
+        CallRules.NONE,
+        HealthSource.NONE);
   }
 
   /** Starts a server that asks the rules about each request, and may have more services. */
@@ -66,6 +77,7 @@ public final class NodeServer implements AutoCloseable {
       Network network,
       boolean adminFromAnywhere,
       CallRules rules,
+      HealthSource health,
       BindableService... more)
       throws IOException {
     InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
@@ -73,6 +85,7 @@ public final class NodeServer implements AutoCloseable {
       throw new IOException("cannot listen on " + listen + ": unknown host");
     }
     ClientService clients = new ClientService(layout, node, network, rules);
+    HeartbeatService heartbeats = new HeartbeatService(health);
     RefusedCalls refused = new RefusedCalls();
     Server server =
         network
@@ -84,10 +97,11 @@ public final class NodeServer implements AutoCloseable {
             .addService(clients)
             .addService(clients.control())
             .addServices(Stream.of(more).map(BindableService::bindService).toList())
-            .addService(new AdminService(node, transport.level(), clients::oldClients))
+            .addService(new AdminService(node, transport.level(), clients::oldClients, health))
+            .addService(heartbeats)
             .build();
     try {
-      return new NodeServer(server.start(), clients, refused);
+      return new NodeServer(server.start(), clients, heartbeats, refused);
     } catch (IOException e) {
       throw new IOException("cannot listen on " + listen + ": " + reason(e), e);
     }
@@ -135,6 +149,7 @@ public final class NodeServer implements AutoCloseable {
   public void close() {
     server.shutdown();
     clients.endStreams();
+    heartbeats.endStreams();
     try {
       if (!server.awaitTermination(DRAIN_MILLIS, TimeUnit.MILLISECONDS)) {
         server.shutdownNow();

@@ -58,6 +58,7 @@ public final class NodeInstance {
   private final DirectoryLock lock;
   private final RaftNode node;
   private final RestoreService restore;
+  private final NodeHealthSource health;
   private final NodeServer server;
   private final NodeHttp http;
   private final LayoutFollower layout;
@@ -119,6 +120,7 @@ public final class NodeInstance {
                   node,
                   folder.level(),
                   seed -> groups.of(seed, layout.current())));
+      health = cleanup.add(new NodeHealthSource(self, layout, node.metrics(), network));
       server =
           cleanup.add(
               NodeServer.start(
@@ -129,6 +131,7 @@ public final class NodeInstance {
                   network,
                   config.adminFromAnywhere(),
                   new MetaRules(layout.current().config().meta().id(), layout::state),
+                  health,
                   restore));
       SecurityMeters security = new SecurityMeters(config, credentials);
       MoveMeters moves = new MoveMeters();
@@ -141,6 +144,7 @@ public final class NodeInstance {
               server,
               network,
               security,
+              health,
               moves);
       ProcessMeters.begin();
       http =
@@ -240,6 +244,7 @@ public final class NodeInstance {
     node.events().publish(EventKind.EVENT_KIND_STOPPING, text);
     http.close();
     control.close();
+    health.close();
     layout.close();
     restore.close();
     node.shutdown(timeoutMillis);

@@ -22,6 +22,7 @@ record NodeMeters(
     NodeServer server,
     Network network,
     SecurityMeters security,
+    NodeHealthSource health,
     MoveMeters moves) {
 
   String scrape() {
@@ -29,6 +30,7 @@ record NodeMeters(
     node(page, metrics);
     connections(page);
     moves.addTo(page);
+    health.addTo(page);
     security.bindTo(page.registry());
     ClusterConfig config = layout.get().config();
     metrics.groups().forEach((id, of) -> group(page.with("group", config.groupName(id)), id, of));

@@ -1,0 +1,98 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.health.HeartbeatCalls;
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
+import dev.flotilla.net.Retransmissions;
+import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
+import dev.flotilla.proto.health.v1.LinkHeartbeat;
+import dev.flotilla.proto.health.v1.LinkHeartbeatReply;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Heartbeats over gRPC. Thread-safe. */
+public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
+  private final Network network;
+
+  // Guarded by this.
+  private final Map<String, Connection> connections = new HashMap<>();
+  private boolean closed;
+
+  public GrpcHeartbeats(Network network) {
+    this.network = network;
+  }
+
+  @Override
+  public synchronized CompletableFuture<Boolean> send(String address, LinkHeartbeat heartbeat) {
+    if (closed) {
+      return CompletableFuture.failedFuture(Status.CANCELLED.asException());
+    }
+    try {
+      return connections.computeIfAbsent(address, Connection::new).send(heartbeat);
+    } catch (IllegalArgumentException notAnAddress) {
+      return CompletableFuture.failedFuture(notAnAddress);
+    }
+  }
+
+  @Override
+  public synchronized void disconnect(String address) {
+    Connection connection = connections.remove(address);
+    if (connection != null) {
+      connection.channel.shutdownNow();
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    connections.values().forEach(connection -> connection.channel.shutdownNow());
+    connections.clear();
+  }
+
+  private final class Connection implements StreamObserver<LinkHeartbeatReply> {
+    final ManagedChannel channel;
+    private final Retransmissions retransmissions = new Retransmissions();
+    private final StreamObserver<LinkHeartbeat> heartbeats;
+    private volatile CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    private volatile boolean ended;
+
+    Connection(String address) {
+      channel =
+          network
+              .channelBuilder(NodeAddress.parse(address), network.nextLoop(), retransmissions)
+              .build();
+      heartbeats = HeartbeatsGrpc.newStub(channel).exchange(this);
+    }
+
+    CompletableFuture<Boolean> send(LinkHeartbeat heartbeat) {
+      CompletableFuture<Boolean> next = new CompletableFuture<>();
+      answer = next;
+      if (ended) {
+        onCompleted();
+      } else {
+        heartbeats.onNext(heartbeat);
+      }
+      return next;
+    }
+
+    @Override
+    public void onNext(LinkHeartbeatReply reply) {
+      answer.complete(retransmissions.takeNew() > 0);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      onCompleted();
+    }
+
+    @Override
+    public void onCompleted() {
+      ended = true;
+      answer.completeExceptionally(Status.UNAVAILABLE.asException());
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package dev.flotilla.control.health;
+
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.proto.health.v1.BalancerReport;
+import dev.flotilla.proto.health.v1.LinkHeartbeat;
+import dev.flotilla.proto.health.v1.LinkReport;
+import dev.flotilla.proto.level.Levels;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * A balancer's part of health. It tells the nodes that it reaches which nodes it does not reach, so
+ * the driver learns that even if its own node is among them. It ends with its timer.
+ */
+public final class BalancerHeartbeats {
+  static final int MAX_UNREACHABLE = 64;
+
+  private final Supplier<Layout> layout;
+  private final RouterEnvironment environment;
+  private final HealthSettings settings;
+  private final HeartbeatSender sender;
+
+  public BalancerHeartbeats(
+      Supplier<Layout> layout,
+      HeartbeatCalls calls,
+      RouterEnvironment environment,
+      HealthSettings settings) {
+    this.layout = layout;
+    this.environment = environment;
+    this.settings = settings;
+    this.sender = new HeartbeatSender(calls, environment.ticker(), settings);
+  }
+
+  public void start() {
+    environment.timer().after(settings.intervalNanos(), this::beat);
+  }
+
+  private void beat() {
+    start();
+    sender.collect(targets(layout.get()), settings.intervalNanos());
+    List<Integer> unreachable =
+        sender.reports().stream()
+            .filter(LinkReport::getSilent)
+            .map(LinkReport::getNode)
+            .limit(MAX_UNREACHABLE)
+            .toList();
+    sender.send(link ->
+        LinkHeartbeat.newBuilder()
+            .setBalancer(BalancerReport.newBuilder().addAllUnreachable(unreachable).setLink(link))
+            .build());
+  }
+
+  /** Below level 4 a node may run a release that takes no heartbeats. */
+  private static Map<Integer, String> targets(Layout layout) {
+    Map<Integer, String> targets = new TreeMap<>();
+    if (layout.level() >= Levels.V0_3) {
+      layout.groups().stream()
+          .flatMap(group -> group.members().stream())
+          .forEach(member -> targets.put(member.node(), member.address()));
+    }
+    return targets;
+  }
+}

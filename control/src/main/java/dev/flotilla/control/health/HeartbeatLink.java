@@ -1,0 +1,121 @@
+package dev.flotilla.control.health;
+
+import dev.flotilla.client.routing.RouterEnvironment.Ticker;
+import dev.flotilla.proto.health.v1.LinkHeartbeat;
+import dev.flotilla.proto.health.v1.LinkReport;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The heartbeats to one node. Only one is on its way at a time, so that no later packet makes up
+ * for a lost one: TCP then waits 200 ms or more before it sends it again.
+ */
+final class HeartbeatLink {
+  private static final int ANSWERED = 0;
+  private static final int LATE = 1;
+  private static final int LOST = 2;
+
+  private record Answer(long atNanos, boolean resent) {}
+
+  private final int node;
+  private final String address;
+  private final HeartbeatCalls calls;
+  private final Ticker ticker;
+  private final HealthSettings settings;
+  private final long[] totals = new long[3];
+  private final RecentCounts recent;
+
+  private @Nullable CompletableFuture<Answer> pending;
+  private long sentNanos;
+  private long fastestNanos = Long.MAX_VALUE;
+  private boolean connected;
+
+  // These two leave out the time in which the sender did not run.
+  private long silentNanos;
+  private long pendingNanos;
+
+  HeartbeatLink(
+      int node, String address, HeartbeatCalls calls, Ticker ticker, HealthSettings settings) {
+    this.node = node;
+    this.address = address;
+    this.calls = calls;
+    this.ticker = ticker;
+    this.settings = settings;
+    this.recent = new RecentCounts(settings.window().toNanos(), ticker.nanoTime(), totals);
+  }
+
+  String address() {
+    return address;
+  }
+
+  /**
+   * Counts the answer, if it has come.
+   *
+   * @param ranNanos since the last call
+   */
+  void collect(long ranNanos) {
+    silentNanos += ranNanos;
+    pendingNanos += ranNanos;
+    if (pending != null && pending.isDone() && !pending.isCompletedExceptionally()) {
+      count(pending.join());
+      pending = null;
+    } else if (pending != null && pendingNanos >= patienceNanos(pending)) {
+      close();
+    }
+    long now = ticker.nanoTime();
+    if (recent.isDue(now)) {
+      recent.add(now, totals);
+    }
+  }
+
+  /** A failed connection is tried again after an interval, a stuck one after half a window. */
+  private long patienceNanos(CompletableFuture<Answer> answer) {
+    return answer.isDone() ? settings.intervalNanos() : settings.window().toNanos() / 2;
+  }
+
+  private void count(Answer answer) {
+    silentNanos = 0;
+    long roundTrip = answer.atNanos() - sentNanos;
+    fastestNanos = Math.min(fastestNanos, roundTrip);
+    // The first one has waited for the connection.
+    if (connected) {
+      boolean isLate = roundTrip - fastestNanos > settings.intervalNanos() / 5;
+      totals[ANSWERED]++;
+      totals[LATE] += isLate ? 1 : 0;
+      totals[LOST] += isLate && answer.resent() ? 1 : 0;
+    }
+    connected = true;
+  }
+
+  void send(LinkHeartbeat heartbeat) {
+    if (pending == null) {
+      sentNanos = ticker.nanoTime();
+      pendingNanos = 0;
+      pending =
+          calls.send(address, heartbeat).thenApply(resent -> new Answer(ticker.nanoTime(), resent));
+    }
+  }
+
+  /** A node that has never answered may still be starting, so it has a whole window. */
+  boolean isSilent() {
+    boolean isNew = fastestNanos == Long.MAX_VALUE;
+    return silentNanos >= (isNew ? settings.window().toNanos() : settings.silenceNanos());
+  }
+
+  LinkReport report() {
+    long[] growth = recent.growth();
+    return LinkReport.newBuilder()
+        .setNode(node)
+        .setAnswered((int) growth[ANSWERED])
+        .setLate((int) growth[LATE])
+        .setLost((int) growth[LOST])
+        .setSilent(isSilent())
+        .build();
+  }
+
+  void close() {
+    calls.disconnect(address);
+    pending = null;
+    connected = false;
+  }
+}

@@ -1,0 +1,51 @@
+package dev.flotilla.control.health;
+
+import dev.flotilla.client.routing.RouterEnvironment.Ticker;
+import dev.flotilla.proto.health.v1.LinkHeartbeat;
+import dev.flotilla.proto.health.v1.LinkReport;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** The links from one process to some nodes. Not thread-safe. */
+final class HeartbeatSender {
+  private final HeartbeatCalls calls;
+  private final Ticker ticker;
+  private final HealthSettings settings;
+  private final SortedMap<Integer, HeartbeatLink> links = new TreeMap<>();
+
+  HeartbeatSender(HeartbeatCalls calls, Ticker ticker, HealthSettings settings) {
+    this.calls = calls;
+    this.ticker = ticker;
+    this.settings = settings;
+  }
+
+  /**
+   * Counts the answers that have come.
+   *
+   * @param targets addresses by node, from now on
+   * @param ranNanos for how long the process has run since the last call
+   */
+  void collect(Map<Integer, String> targets, long ranNanos) {
+    for (int node : List.copyOf(links.keySet())) {
+      if (!links.get(node).address().equals(targets.get(node))) {
+        links.remove(node).close();
+      }
+    }
+    links.values().forEach(link -> link.collect(ranNanos));
+    targets.forEach((node, address) ->
+        links.computeIfAbsent(
+            node, _ -> new HeartbeatLink(node, address, calls, ticker, settings)));
+  }
+
+  /** Sends on each link that has no heartbeat on its way. */
+  void send(Function<LinkReport, LinkHeartbeat> heartbeat) {
+    links.values().forEach(link -> link.send(heartbeat.apply(link.report())));
+  }
+
+  List<LinkReport> reports() {
+    return links.values().stream().map(HeartbeatLink::report).toList();
+  }
+}

@@ -1,0 +1,35 @@
+package dev.flotilla.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.epoll.EpollTcpInfo;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the packets that TCP sends again on one connection. Only Linux tells; elsewhere it is 0.
+ */
+public final class Retransmissions {
+  private final EpollTcpInfo info = new EpollTcpInfo();
+  private volatile @Nullable Channel channel;
+  private long taken;
+
+  Channel watch(Channel connection) {
+    channel = connection;
+    return connection;
+  }
+
+  /** Those since the last call. Must be called on the connection's event loop. */
+  public long takeNew() {
+    if (!(channel instanceof EpollSocketChannel socket)) {
+      return 0;
+    }
+    try {
+      long before = taken;
+      taken = socket.tcpInfo(info).totalRetrans();
+      return Math.max(0, taken - before);
+    } catch (ChannelException closed) {
+      return 0;
+    }
+  }
+}

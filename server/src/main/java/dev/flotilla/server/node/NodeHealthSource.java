@@ -1,0 +1,109 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.cluster.GrpcHeartbeats;
+import dev.flotilla.control.health.HealthReporter;
+import dev.flotilla.control.health.HealthSettings;
+import dev.flotilla.control.health.NodeCounters;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.health.v1.BalancerReport;
+import dev.flotilla.proto.health.v1.HealthReport;
+import dev.flotilla.raft.NodeMetrics;
+import dev.flotilla.raft.transport.HealthSource;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.LayoutFollower;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/** Gives a node's {@link HealthReporter} its thread, its connections and its counters. */
+final class NodeHealthSource implements HealthSource, AutoCloseable {
+  private final ThreadTimer timer;
+  private final GrpcHeartbeats heartbeats;
+  private final HealthReporter reporter;
+  private final long diskBytes;
+
+  NodeHealthSource(
+      ClusterConfig.Node self, LayoutFollower layout, NodeMetrics metrics, Network network) {
+    timer = new ThreadTimer(self.name() + "-health");
+    heartbeats = new GrpcHeartbeats(network);
+    diskBytes = self.directory().toFile().getTotalSpace();
+    reporter =
+        new HealthReporter(
+            self.id(),
+            layout::state,
+            new Counters(metrics),
+            heartbeats,
+            new RouterEnvironment(System::nanoTime, timer, new SplittableRandom()),
+            HealthSettings.DEFAULT);
+    reporter.start();
+  }
+
+  @Override
+  public Optional<HealthReport> report() {
+    return Optional.of(
+        reporter
+            .report()
+            .setDiskBytes(diskBytes)
+            .setHeapBytes(Runtime.getRuntime().maxMemory())
+            .build());
+  }
+
+  @Override
+  public void heard(long caller, BalancerReport report) {
+    reporter.heard(caller, report);
+  }
+
+  void addTo(MetricsPage page) {
+    HealthReport.Builder report = reporter.report();
+    page.gauge(
+        "node_paused_ratio",
+        "Share of the last ten seconds in which the process was paused or got no CPU.",
+        report.getPausedShare());
+  }
+
+  @Override
+  public void close() {
+    timer.close();
+    heartbeats.close();
+  }
+
+  private static final class Counters implements NodeCounters {
+    private final NodeMetrics metrics;
+
+    /** Without those that count the concurrent work of a collector. */
+    private final List<GarbageCollectorMXBean> collectors =
+        ManagementFactory.getGarbageCollectorMXBeans().stream()
+            .filter(collector -> !collector.getName().endsWith("Cycles"))
+            .toList();
+
+    Counters(NodeMetrics metrics) {
+      this.metrics = metrics;
+    }
+
+    @Override
+    public long gcNanos() {
+      return TimeUnit.MILLISECONDS.toNanos(
+          collectors.stream().mapToLong(GarbageCollectorMXBean::getCollectionTime).sum());
+    }
+
+    @Override
+    public long loopBusyNanos() {
+      return metrics.busyNanos.get();
+    }
+
+    @Override
+    public long requests() {
+      return metrics.requestsReceived.get();
+    }
+
+    @Override
+    public long fsyncs(int power) {
+      return metrics.fsync.inBucket(power);
+    }
+  }
+}
