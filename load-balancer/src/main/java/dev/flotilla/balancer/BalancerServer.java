@@ -162,6 +162,7 @@ public final class BalancerServer implements AutoCloseable {
     meta.map(store -> store.follow(StateKeys.PREFIX, watch::learn))
         .ifPresent(follower -> closers.push(follower::close));
     gauges.showMoves(watch::progress);
+    watch.onView(new HealthMetrics(registry)::follow);
     AccessControl access =
         new AccessControl(
             access(options, router, environment, closers), jwt(options.jwt(), closers));

@@ -3,6 +3,8 @@ package dev.flotilla.control.cluster;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.health.HealthSummary;
+import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -81,8 +83,6 @@ public record ClusterView(
             .collect(Collectors.toSet());
     Set<String> removedNodes =
         nodes.stream().filter(isRemoved).map(Node::name).collect(Collectors.toSet());
-    SortedMap<Integer, NodeStatus> answers = new TreeMap<>();
-    nodes.stream().filter(Node::answers).forEach(node -> answers.put(node.id(), node.status()));
     return new ClusterView(
         atMillis,
         cluster,
@@ -96,7 +96,26 @@ public record ClusterView(
                     || !(withoutEvents.contains(event.group())
                         || removedNodes.contains(event.node())))
             .toList(),
-        Overview.of(state, new NodeReports(answers), atMillis));
+        Overview.of(state, reports(), atMillis));
+  }
+
+  private NodeReports reports() {
+    SortedMap<Integer, NodeStatus> answers = new TreeMap<>();
+    nodes.stream().filter(Node::answers).forEach(node -> answers.put(node.id(), node.status()));
+    return new NodeReports(answers);
+  }
+
+  /** By the id of the node. Without an {@link #overview}, no node is degraded or dead. */
+  public SortedMap<Integer, HealthSummary> health() {
+    SortedMap<Integer, HealthSummary> health = new TreeMap<>();
+    if (overview == null) {
+      HealthView.observed(nodes.stream().map(Node::id).filter(id -> id != 0).toList(), reports())
+          .nodes()
+          .forEach((id, node) -> health.put(id, HealthSummary.of(node)));
+    } else {
+      overview.nodes().forEach(node -> health.compute(node.id(), (_, _) -> node.health()));
+    }
+    return health;
   }
 
   private static GroupState stateOf(Group group, ClusterState state) {

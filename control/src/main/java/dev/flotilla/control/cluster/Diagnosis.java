@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -70,6 +71,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   private static final class Examination {
     private final ClusterView view;
+    private final HealthFindings health;
     private final List<Finding> findings = new ArrayList<>();
 
     /** Stopped nodes already mentioned in a finding about a group. */
@@ -77,6 +79,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
     Examination(ClusterView view) {
       this.view = view;
+      this.health = new HealthFindings(view);
     }
 
     Diagnosis diagnosis() {
@@ -151,7 +154,19 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     private void examine(Group group) {
       int lacking = group.lackingForQuorum();
       Member leader = group.leader();
-      if (lacking > 0) {
+      Node hidden = leader == null ? health.hiddenLeader(group).orElse(null) : null;
+      if (hidden != null) {
+        named.add(hidden.id());
+        boolean byAll = health.lacksBalancers(hidden);
+        add(
+            group,
+            byAll
+                ? "no balancer reaches its leader " + hidden.name()
+                : "its leader " + hidden.name() + " does not answer here, but its followers hear it",
+            "check the network from " + (byAll ? "the balancers" : "here") + " to " + hidden.address(),
+            List.of(),
+            Runbook.NODE_DEGRADED);
+      } else if (lacking > 0) {
         withoutQuorum(group, lacking);
       } else if (leader == null) {
         boolean stuck = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
@@ -222,8 +237,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     private void examine(Node node) {
+      Optional<Finding> sick = health.of(node);
       if (!node.answers()) {
-        examineUnreachable(node);
+        sick.ifPresentOrElse(findings::add, () -> examineUnreachable(node));
         return;
       }
       boolean leads =
@@ -233,14 +249,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (node.status().getDiskFull() && !leads) {
         add(node, List.of(), "its disk is full", FREE_SPACE, Runbook.DISK_FULL);
       }
-      if (node.status().getFsyncP99Micros() > SLOW_FSYNC_MICROS) {
-        add(
-            node,
-            List.of(),
-            "one fsync in a hundred takes more than 100 ms",
-            "see what else uses the disk",
-            Runbook.SLOW_FSYNC);
-      }
+      sick.ifPresent(findings::add);
     }
 
     private void examineUnreachable(Node node) {

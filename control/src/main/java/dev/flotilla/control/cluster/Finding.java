@@ -40,6 +40,7 @@ public record Finding(
     NO_LEADER("FlotillaNoLeader"),
     NO_LEADER_SEEN("FlotillaNoLeaderSeen"),
     NODE_DOWN("FlotillaNodeDown"),
+    NODE_DEGRADED("FlotillaNodeDegraded"),
     REPLICA_FAILED("FlotillaReplicaFailed"),
     FOLLOWER_LAGGING("FlotillaFollowerLagging"),
     FOLLOWER_SILENT("FlotillaFollowerSilent"),

@@ -145,8 +145,7 @@ public final class HealthReporter {
     }
   }
 
-  /** Without the sizes of disk and heap. */
-  public synchronized HealthReport.Builder report() {
+  public synchronized HealthReport report() {
     long[] growth = recent.growth();
     float nanos = (float) recent.nanos();
     // A few late timers of a process that starts are no share yet.
@@ -159,7 +158,7 @@ public final class HealthReporter {
         .setFsyncP99Micros(p99Nanos(Arrays.copyOfRange(growth, FSYNCS, growth.length)) / 1_000)
         .addAllLinks(sender.reports())
         .addAllBalancers(balancers.values().stream().map(Heard::report).toList())
-        .setHearsNoBalancer(runNanos > balancerDueRunNanos);
+        .setHearsNoBalancer(runNanos > balancerDueRunNanos).build();
   }
 
   /** Interpolated within a power of two; 0 = there were too few. */

@@ -5,7 +5,9 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
 import dev.flotilla.proto.health.v1.Symptom;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -27,10 +29,20 @@ public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
 
   /** For those who are not the driver: from one poll, and what the driver has recorded. */
   public static HealthView observed(ClusterState state, NodeReports reports) {
+    return observed(state.addresses().keySet(), state.health(), reports);
+  }
+
+  /** The same for these nodes, while {@code meta} cannot be read. */
+  public static HealthView observed(Collection<Integer> nodes, NodeReports reports) {
+    return observed(nodes, Map.of(), reports);
+  }
+
+  private static HealthView observed(
+      Collection<Integer> ids, Map<Integer, HealthMark> marks, NodeReports reports) {
     Scores scores = new Scores(reports);
     SortedMap<Integer, NodeHealth> nodes = new TreeMap<>();
-    for (int node : state.addresses().keySet()) {
-      HealthMark mark = state.health().getOrDefault(node, HealthMark.getDefaultInstance());
+    for (int node : ids) {
+      HealthMark mark = marks.getOrDefault(node, HealthMark.getDefaultInstance());
       Score score = scores.of(node);
       Liveness liveness = Liveness.LIVENESS_ALIVE;
       if (score.symptom() == Symptom.SYMPTOM_SILENT) {

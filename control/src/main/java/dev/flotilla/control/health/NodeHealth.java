@@ -32,6 +32,11 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
     return mark.getDegradedSinceMillis() != 0;
   }
 
+  /** Whether it is well again, but not for long enough. */
+  public boolean isRecovering() {
+    return isDegraded() && score.isGood();
+  }
+
   /** Whether it may be given a leadership or a replica. */
   public boolean isHealthy() {
     return isAlive() && !isDegraded() && !score.isBad();
@@ -47,7 +52,7 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
 
   /** Why it has that state or score, in words; empty when nothing is wrong. */
   public String reason() {
-    return isDegraded() && score.isGood()
+    return isRecovering()
         ? "it is recovering; earlier " + mark.getReason()
         : score.reason();
   }

@@ -1,6 +1,8 @@
 package dev.flotilla.control.operations;
 
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.health.HealthSummary;
+import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.placement.NodeChoice;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -49,6 +51,7 @@ public record Overview(
   /**
    * @param state {@code active} or {@code draining}
    * @param groups those that it has a replica of
+   * @param health null in the answer of a balancer of release 0.2
    */
   public record Node(
       int id,
@@ -59,7 +62,8 @@ public record Overview(
       boolean answers,
       List<String> groups,
       int leaders,
-      long diskFreeBytes) {}
+      long diskFreeBytes,
+ @Nullable HealthSummary health) {}
 
   /**
    * @param done whether the cluster is as it is wanted
@@ -97,11 +101,12 @@ public record Overview(
    * @param nowMillis on the wall clock
    */
   public static Overview of(ClusterState state, NodeReports reports, long nowMillis) {
+    HealthView health = HealthView.observed(state, reports);
     return new Overview(
         state.level(),
         state.slots().epoch(),
         state.groups().values().stream().map(group -> group(state, reports, group)).toList(),
-        state.addresses().keySet().stream().map(node -> node(state, reports, node)).toList(),
+        state.addresses().keySet().stream().map(node -> node(state, reports, health, node)).toList(),
         progress(state, reports, nowMillis));
   }
 
@@ -128,7 +133,7 @@ public record Overview(
         reports.leaderOf(id).map(leader -> Names.ofNode(state, leader.getLeader())).orElse(null));
   }
 
-  private static Node node(ClusterState state, NodeReports reports, int id) {
+  private static Node node(ClusterState state, NodeReports reports, HealthView health, int id) {
     NodeSpec spec = state.nodes().get(id);
     NodeStatus status = reports.of(id).orElse(NodeStatus.getDefaultInstance());
     return new Node(
@@ -144,7 +149,8 @@ public record Overview(
             .toList(),
         (int)
             status.getReplicasList().stream().filter(r -> r.getRole() == Role.ROLE_LEADER).count(),
-        status.getDiskUsableBytes());
+        status.getDiskUsableBytes(),
+ HealthSummary.of(health.of(id)));
   }
 
   private static Progress progress(ClusterState state, NodeReports reports, long nowMillis) {

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.topology;
 
+import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "nodes",
     description = {
-      "Lists and removes nodes, while the cluster serves.",
+      "Lists the nodes with their health, and removes them while the cluster serves.",
       "A new node registers itself when it starts: see flotilla node --help."
     },
     commandListHeading = "%nTo change them:%n",
@@ -40,19 +41,34 @@ public final class NodesCommand implements Callable<Integer> {
   @Command(name = "list", description = "The same as flotilla nodes.")
   int list(@Mixin ClientOptions options) {
     Overview overview = new TopologyApi(options.client()).overview();
-    Table table = new Table("NODE", "ADDRESS", "ZONE", "STATE", ">LEADS", ">DISK FREE", "GROUPS");
+    Table table = new Table("NODE", "ADDRESS", "ZONE", "STATE", "HEALTH", ">SCORE", ">LEADS", ">DISK FREE", "GROUPS");
+    StringBuilder reasons = new StringBuilder();
     for (Overview.Node node : overview.nodes()) {
+      HealthSummary health = node.health();
+      if (health != null && !health.reason().isEmpty()) {
+        reasons.append(System.lineSeparator()).append(node.name() + ": " + health.reason());
+      }
       table.row(
           node.name(),
           node.address(),
           node.zone(),
           node.answers() ? node.state() : new Table.Cell(node.state() + ", down", terminal::red),
+          health == null ? "" : cell(health),
+          health == null ? "" : health.score(),
           node.answers() ? node.leaders() : "",
           node.answers() ? Amounts.bytes(node.diskFreeBytes()) : "",
           String.join(" ", node.groups()));
     }
-    options.print(terminal, overview, table.text(terminal) + GroupsCommand.underWay(overview));
+    options.print(terminal, overview, table.text(terminal) + reasons + GroupsCommand.underWay(overview));
     return ExitCode.DONE;
+  }
+
+  private Table.Cell cell(HealthSummary health) {
+    return switch (health.state()) {
+      case "healthy" -> new Table.Cell(health.state(), terminal::green);
+      case "slow" -> new Table.Cell(health.state(), terminal::yellow);
+      default -> new Table.Cell(health.state(), terminal::red);
+    };
   }
 
   @Command(

@@ -169,6 +169,11 @@ final class Namespaces implements ClusterNetwork {
     return subnet + node;
   }
 
+  /** Where clients and balancers are. */
+  String balancers() {
+    return subnet + "254";
+  }
+
   /** All nodes, and where clients and balancers are. */
   String everybody() {
     return subnet + "0/24";

@@ -23,8 +23,8 @@ enum Need {
     Optional<String> why =
         switch (this) {
           case NAMESPACES -> cluster.network().whyNotSeparate();
-          case NFT -> onNetwork(cluster, Namespaces::tryToFilter);
-          case TC -> onNetwork(cluster, Namespaces::tryToNarrow);
+          case NFT -> onNetwork(cluster.network(), Namespaces::tryToFilter);
+          case TC -> onNetwork(cluster.network(), Namespaces::tryToNarrow);
           case STRACE -> attempt(() -> Strace.tryIt(cluster.directory()));
           case FAKETIME -> attempt(HostTools::tryFakeTime);
           case TMPFS -> attempt(() -> HostTools.tryToMount(cluster.directory()));
@@ -33,15 +33,15 @@ enum Need {
     return why.map(reason -> "needs " + text + ": " + reason);
   }
 
-  private static Optional<String> onNetwork(FaultedCluster cluster, Trial trial) {
-    return cluster
-        .network()
+  /** Why the trial fails on this network; empty when it works. */
+  static Optional<String> onNetwork(ClusterNetwork network, Trial trial) {
+    return network
         .whyNotSeparate()
-        .or(() -> attempt(() -> trial.run(cluster.namespaces())));
+        .or(() -> attempt(() -> trial.run((Namespaces) network)));
   }
 
   @FunctionalInterface
-  private interface Trial {
+  interface Trial {
     void run(Namespaces network);
   }
 

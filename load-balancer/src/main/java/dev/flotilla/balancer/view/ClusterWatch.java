@@ -50,6 +50,8 @@ public final class ClusterWatch implements AutoCloseable {
   /** Parsed when a view needs it, because the keys change many times a second during moves. */
   private volatile @Nullable ClusterState state;
 
+  private volatile Consumer<ClusterView> viewListener = _ -> {};
+
   // Guarded by this.
   private final List<Watcher> watchers = new ArrayList<>();
   private final StatusHistory history;
@@ -82,6 +84,11 @@ public final class ClusterWatch implements AutoCloseable {
 
   /** The cluster, and this balancer's traffic, at one moment. */
   public record Snapshot(ClusterView cluster, Diagnosis diagnosis, Traffic traffic) {}
+
+  /** Passes each view to the listener too. There is one listener, set before the start. */
+  public void onView(Consumer<ClusterView> listener) {
+    viewListener = listener;
+  }
 
   /** Starts polling. */
   public void start() {
@@ -275,6 +282,7 @@ public final class ClusterWatch implements AutoCloseable {
       notifyAll();
     }
     seenHere.forEach(audit);
+    viewListener.accept(cluster);
   }
 
   @Override

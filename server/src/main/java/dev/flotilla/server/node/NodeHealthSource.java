@@ -25,13 +25,11 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final ThreadTimer timer;
   private final GrpcHeartbeats heartbeats;
   private final HealthReporter reporter;
-  private final long diskBytes;
 
   NodeHealthSource(
       ClusterConfig.Node self, LayoutFollower layout, NodeMetrics metrics, Network network) {
     timer = new ThreadTimer(self.name() + "-health");
     heartbeats = new GrpcHeartbeats(network);
-    diskBytes = self.directory().toFile().getTotalSpace();
     reporter =
         new HealthReporter(
             self.id(),
@@ -45,12 +43,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
 
   @Override
   public Optional<HealthReport> report() {
-    return Optional.of(
-        reporter
-            .report()
-            .setDiskBytes(diskBytes)
-            .setHeapBytes(Runtime.getRuntime().maxMemory())
-            .build());
+    return Optional.of(reporter.report());
   }
 
   @Override
@@ -59,7 +52,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   }
 
   void addTo(MetricsPage page) {
-    HealthReport.Builder report = reporter.report();
+    HealthReport report = reporter.report();
     page.gauge(
         "node_paused_ratio",
         "Share of the last ten seconds in which the process was paused or got no CPU.",

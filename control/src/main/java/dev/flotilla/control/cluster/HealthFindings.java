@@ -1,0 +1,117 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView.Group;
+import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.health.HealthSummary;
+import dev.flotilla.control.health.Scores;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.health.v1.Symptom;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The part of a {@link Diagnosis} about nodes that run, but badly. */
+final class HealthFindings {
+  /** A process that starts is slow for a while. */
+  private static final long WARM_MILLIS = 30_000;
+
+  /** Less than the time after which the followers of a dead leader campaign. */
+  private static final long LEADER_CONTACT_MILLIS = 300;
+
+  private static final String CPU = "see what else uses its processors and memory, or limits them";
+  private static final String DISK = "see what else uses the disk";
+
+  private final ClusterView view;
+  private final Map<Integer, HealthSummary> health;
+
+  HealthFindings(ClusterView view) {
+    this.view = view;
+    this.health = view.health();
+  }
+
+  /** Empty when the node works well, or does not run. */
+  Optional<Finding> of(Node node) {
+    HealthSummary summary = health.get(node.id());
+    boolean isWarm = node.status().getUptimeMillis() >= WARM_MILLIS;
+    if (summary != null
+        && (summary.state().equals("degraded")
+            || summary.suffers(Symptom.SYMPTOM_NO_BALANCER)
+            || (summary.state().equals("slow") && isWarm))) {
+      String state = summary.state().equals("degraded") ? "degraded: " : "";
+      return Optional.of(
+          finding(
+              node,
+              state + summary.reason(),
+              remedy(node, summary),
+              Runbook.NODE_DEGRADED,
+              summary.sinceMillis()));
+    }
+    return node.answers() ? withoutComparison(node, isWarm) : Optional.empty();
+  }
+
+  /** What all nodes suffer alike lowers no score, but an operator should still know. */
+  private static Optional<Finding> withoutComparison(Node node, boolean isWarm) {
+    NodeStatus status = node.status();
+    if (status.getHealth().getPausedShare() >= Scores.PAUSED_FLOOR) {
+      String cause = "its process is often paused or gets no CPU";
+      return Optional.of(finding(node, cause, CPU, Runbook.NODE_DEGRADED, 0)).filter(_ -> isWarm);
+    }
+    // The report's figure is of the same seconds as its pauses. The other one remembers earlier ones.
+    long fsync =
+        status.hasHealth() ? status.getHealth().getFsyncP99Micros() : status.getFsyncP99Micros();
+    String cause = "one fsync in a hundred takes more than 100 ms";
+    return Optional.of(finding(node, cause, DISK, Runbook.SLOW_FSYNC, 0))
+        .filter(_ -> fsync > Diagnosis.SLOW_FSYNC_MICROS);
+  }
+
+  private static String remedy(Node node, HealthSummary summary) {
+    for (Symptom symptom : Symptom.values()) {
+      if (summary.suffers(symptom)) {
+        return switch (symptom) {
+          case SYMPTOM_NO_BALANCER -> "check the network from the balancers to " + node.address();
+          case SYMPTOM_PACKET_LOSS, SYMPTOM_LATE_HEARTBEATS -> "check the network of its machine";
+          case SYMPTOM_GC_PAUSES -> "give it a larger heap";
+          case SYMPTOM_SLOW_FSYNC -> DISK;
+          default -> CPU;
+        };
+      }
+    }
+    return "wait; it may lead again once it has stayed well";
+  }
+
+  /** Of a group whose leader did not answer here: that leader, if its followers still hear it. */
+  Optional<Node> hiddenLeader(Group group) {
+    return group.members().stream()
+        .filter(member -> member.node().answers() && member.replica().getTerm() == group.term())
+        .map(ClusterView.Member::replica)
+        .flatMap(replica ->
+            view.node(replica.getLeader()).stream()
+                .filter(leader -> leader.id() != 0 && !leader.answers())
+                .filter(leader ->
+                    lacksBalancers(leader)
+                        || (!leader.problem().equals("down")
+                            && replica.hasSinceLeaderContactMillis()
+                            && replica.getSinceLeaderContactMillis() < LEADER_CONTACT_MILLIS)))
+        .findFirst();
+  }
+
+  boolean lacksBalancers(Node node) {
+    HealthSummary summary = health.get(node.id());
+    return summary != null && summary.suffers(Symptom.SYMPTOM_NO_BALANCER);
+  }
+
+  private static Finding finding(
+      Node node, String cause, String remedy, Runbook runbook, long sinceMillis) {
+    return new Finding(
+        Severity.WARN,
+        List.of(),
+        List.of(node.name()),
+        cause,
+        remedy,
+        List.of(),
+        runbook,
+        sinceMillis);
+  }
+}

@@ -1,0 +1,140 @@
+package dev.flotilla.launcher.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.health.HealthSummary;
+import dev.flotilla.launcher.SuiteAdmin;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A cluster whose nodes all suffer alike repairs nothing and moves no leader back and forth. It has
+ * a fourth node, so that a repair would be possible.
+ *
+ * <p>{@code -Dflotilla.busy.minutes=60} runs the load for that long and the slow nodes for two
+ * minutes, with the default settings. Otherwise both take seconds, with shorter waits.
+ */
+@EnabledOnOs(OS.LINUX)
+@Timeout(value = 1, unit = TimeUnit.DAYS)
+final class BusyClusterIT {
+  private static final int MINUTES = Integer.getInteger("flotilla.busy.minutes", 0);
+  private static final Duration SHORT = Duration.ofSeconds(10);
+  private static final Duration POLL = Duration.ofSeconds(2);
+  private static final int POLLS_PER_LINE = 30;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  private static Path directory;
+
+  private static WatchedCluster cluster;
+
+  /** By group. */
+  private static final Map<String, ReplicaStatus> FIRST = new TreeMap<>();
+
+  @BeforeAll
+  static void start() throws IOException {
+    System.out.println("logs: " + directory);
+    cluster =
+        WatchedCluster.start(directory, 4, List.of("n2, n3, n4", "n1, n3, n4", "n1, n2, n4"));
+    if (MINUTES == 0) {
+      cluster.set(Map.of("degraded-after", "6s", "dead-after", "6s"));
+    }
+    SuiteAdmin.replicas(cluster.view(cluster.ids()))
+        .forEach(replica -> FIRST.put(replica.getGroupName(), replica));
+  }
+
+  @AfterAll
+  static void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  @Test
+  void fullLoadOnBusyCoresChangesNothing() throws Exception {
+    try (TimedWriters writers = new TimedWriters(cluster.balancerAddress, 32, Duration.ZERO)) {
+      watch(writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(MINUTES));
+    }
+  }
+
+  @Test
+  void nodesThatAreAllEquallySlowChangeNothing() throws Exception {
+    try (PeriodicStop _ = new PeriodicStop(cluster.ids().stream().map(cluster::node).toList());
+        TimedWriters writers = new TimedWriters(cluster.balancerAddress, 4, Duration.ZERO)) {
+      watch(writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(2));
+      assertThat(cluster.view(cluster.ids()).nodes())
+          .as("the nodes have noticed")
+          .allMatch(node -> node.status().getHealth().getPausedShare() > 0.2);
+    }
+  }
+
+  private static void watch(TimedWriters writers, Duration time) throws InterruptedException {
+    long end = System.nanoTime() + time.toNanos();
+    Map<Integer, HealthSummary> worst = new TreeMap<>();
+    BinaryOperator<HealthSummary> lower =
+        BinaryOperator.minBy(Comparator.comparingInt(HealthSummary::score));
+    boolean isLast = false;
+    for (int poll = 1; !isLast; poll++) {
+      Thread.sleep(POLL);
+      isLast = System.nanoTime() - end >= 0;
+      ClusterView view = cluster.view(cluster.ids());
+      view.health().forEach((node, health) -> worst.merge(node, health, lower));
+      String steps = assertNothingChanged(view);
+      if (isLast || poll % POLLS_PER_LINE == 0) {
+        TimedWriters.Sample sample = writers.take();
+        System.out.printf(
+            "%tT %s; %s; lowest scores %s%n",
+            LocalTime.now(ZoneOffset.UTC),
+            sample,
+            steps,
+            worst.values().stream().map(it -> (it.score() + " " + it.reason()).strip()).toList());
+        assertThat(sample.writes()).isPositive();
+        worst.clear();
+      }
+    }
+  }
+
+  /**
+   * @return what has happened so far, in words
+   */
+  private static String assertNothingChanged(ClusterView view) {
+    List<String> marks = cluster.logged("event=node-health");
+    assertThat(marks).noneMatch(line -> line.matches(".*state=(degraded|dead).*"));
+    assertThat(SuiteAdmin.replicas(view))
+        .allSatisfy(replica -> {
+          ReplicaStatus first = FIRST.get(replica.getGroupName());
+          assertThat(replica.getVotersList()).isEqualTo(first.getVotersList());
+          assertThat(replica.getLearnersList()).isEmpty();
+        });
+    List<String> steps = cluster.logged("event=placement-step");
+    assertThat(steps).allMatch(line -> line.contains("leader"));
+    long elections = 0;
+    for (ClusterView.Group group : view.groups()) {
+      // Leaders are evened out once at the start, and may be again after each election.
+      long moved = steps.stream().filter(line -> line.contains("=" + group.name() + " ")).count();
+      long terms = group.term() - FIRST.get(group.name()).getTerm();
+      assertThat(moved).as("moves of a leader: %s", steps).isLessThanOrEqualTo(1 + Math.max(0, terms - moved));
+      elections += Math.max(0, terms - moved);
+    }
+    return "%d steps, %d elections, %d changes of suspicion"
+        .formatted(steps.size(), elections, marks.size());
+  }
+}

@@ -1,0 +1,54 @@
+package dev.flotilla.balancer;
+
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.health.HealthSummary;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.MultiGauge.Row;
+import io.micrometer.core.instrument.Tags;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.ToIntFunction;
+
+/** Gauges of each node's health, as of this balancer's last poll. Thread-safe. */
+final class HealthMetrics {
+  private final Map<MultiGauge, ToIntFunction<HealthSummary>> gauges = new HashMap<>();
+
+  /** By the node's name. */
+  private volatile Map<String, HealthSummary> nodes = Map.of();
+
+  HealthMetrics(MeterRegistry registry) {
+    add(registry, "score", "Each node's health, from 0 to 100.", HealthSummary::score);
+    add(registry, "degraded", "Whether a node is too sick to lead.", is("degraded"));
+    add(registry, "suspect", "Whether a node does not answer, but is not dead yet.", is("suspect"));
+    add(registry, "dead", "Whether a node has been silent for too long.", is("dead"));
+  }
+
+  private static ToIntFunction<HealthSummary> is(String state) {
+    return health -> health.state().equals(state) ? 1 : 0;
+  }
+
+  private void add(
+      MeterRegistry registry, String name, String help, ToIntFunction<HealthSummary> value) {
+    gauges.put(
+        MultiGauge.builder("flotilla_health_" + name).description(help).register(registry), value);
+  }
+
+  /** The gauges read their values at each scrape, so only nodes that come or go change them. */
+  synchronized void follow(ClusterView view) {
+    Map<String, HealthSummary> newest = new HashMap<>();
+    view.health()
+        .forEach((id, health) -> view.node(id).ifPresent(node -> newest.put(node.name(), health)));
+    nodes = newest;
+    gauges.forEach((gauge, value) ->
+        gauge.register(
+            newest.keySet().stream()
+                .<Row<?>>map(name -> Row.of(Tags.of("node", name), () -> read(name, value)))
+                .toList()));
+  }
+
+  private double read(String node, ToIntFunction<HealthSummary> value) {
+    HealthSummary health = nodes.get(node);
+    return health == null ? Double.NaN : value.applyAsInt(health);
+  }
+}
