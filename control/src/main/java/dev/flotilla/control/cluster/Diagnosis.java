@@ -162,8 +162,13 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             group,
             byAll
                 ? "no balancer reaches its leader " + hidden.name()
-                : "its leader " + hidden.name() + " does not answer here, but its followers hear it",
-            "check the network from " + (byAll ? "the balancers" : "here") + " to " + hidden.address(),
+                : "its leader "
+                    + hidden.name()
+                    + " does not answer here, but its followers hear it",
+            "check the network from "
+                + (byAll ? "the balancers" : "here")
+                + " to "
+                + hidden.address(),
             List.of(),
             Runbook.NODE_DEGRADED);
       } else if (lacking > 0) {

@@ -58,7 +58,8 @@ final class HealthFindings {
       String cause = "its process is often paused or gets no CPU";
       return Optional.of(finding(node, cause, CPU, Runbook.NODE_DEGRADED, 0)).filter(_ -> isWarm);
     }
-    // The report's figure is of the same seconds as its pauses. The other one remembers earlier ones.
+    // The report's figure is of the same seconds as its pauses. The other one remembers earlier
+    // ones.
     long fsync =
         status.hasHealth() ? status.getHealth().getFsyncP99Micros() : status.getFsyncP99Micros();
     String cause = "one fsync in a hundred takes more than 100 ms";

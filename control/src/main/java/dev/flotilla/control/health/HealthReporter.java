@@ -158,7 +158,8 @@ public final class HealthReporter {
         .setFsyncP99Micros(p99Nanos(Arrays.copyOfRange(growth, FSYNCS, growth.length)) / 1_000)
         .addAllLinks(sender.reports())
         .addAllBalancers(balancers.values().stream().map(Heard::report).toList())
-        .setHearsNoBalancer(runNanos > balancerDueRunNanos).build();
+        .setHearsNoBalancer(runNanos > balancerDueRunNanos)
+        .build();
   }
 
   /** Interpolated within a power of two; 0 = there were too few. */

@@ -52,8 +52,6 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
 
   /** Why it has that state or score, in words; empty when nothing is wrong. */
   public String reason() {
-    return isRecovering()
-        ? "it is recovering; earlier " + mark.getReason()
-        : score.reason();
+    return isRecovering() ? "it is recovering; earlier " + mark.getReason() : score.reason();
   }
 }

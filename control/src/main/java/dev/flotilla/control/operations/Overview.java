@@ -63,7 +63,7 @@ public record Overview(
       List<String> groups,
       int leaders,
       long diskFreeBytes,
- @Nullable HealthSummary health) {}
+      @Nullable HealthSummary health) {}
 
   /**
    * @param done whether the cluster is as it is wanted
@@ -106,7 +106,9 @@ public record Overview(
         state.level(),
         state.slots().epoch(),
         state.groups().values().stream().map(group -> group(state, reports, group)).toList(),
-        state.addresses().keySet().stream().map(node -> node(state, reports, health, node)).toList(),
+        state.addresses().keySet().stream()
+            .map(node -> node(state, reports, health, node))
+            .toList(),
         progress(state, reports, nowMillis));
   }
 
@@ -150,7 +152,7 @@ public record Overview(
         (int)
             status.getReplicasList().stream().filter(r -> r.getRole() == Role.ROLE_LEADER).count(),
         status.getDiskUsableBytes(),
- HealthSummary.of(health.of(id)));
+        HealthSummary.of(health.of(id)));
   }
 
   private static Progress progress(ClusterState state, NodeReports reports, long nowMillis) {

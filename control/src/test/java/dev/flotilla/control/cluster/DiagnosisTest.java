@@ -95,6 +95,45 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aPausedNodeIsNotSaidToHaveASlowDisk() {
+    group(1, 16_384, 1, 2, 3);
+    answer(1, 2, 3);
+    nodes.values().forEach(node -> node.setUptimeMillis(60_000).getHealthBuilder());
+    nodes.get(1).setFsyncP99Micros(200_000).getHealthBuilder().setFsyncP99Micros(200_000);
+    nodes.get(1).getHealthBuilder().setPausedShare(0.6f);
+    assertThat(texts())
+        .singleElement()
+        .asString()
+        .startsWith("n1: its process is paused or gets no CPU 60 % of the time; see what else");
+
+    nodes.values().forEach(node -> node.getHealthBuilder().setPausedShare(0.6f));
+    assertThat(texts())
+        .singleElement()
+        .asString()
+        .startsWith("n1, n2 and n3: its process is often paused or gets no CPU");
+
+    nodes.values().forEach(node -> node.getHealthBuilder().clear());
+    assertThat(texts()).as("the slow fsyncs of a pause that is over").isEmpty();
+  }
+
+  @Test
+  void aLeaderThatOnlyItsFollowersReachIsNoElection() {
+    group(1, 16_384, 1, 2, 3);
+    leads = false;
+    answer(2, 3);
+    for (NodeStatus.Builder node : nodes.values()) {
+      node.getReplicasBuilder(0).setLeader(1);
+      node.getHealthBuilder().addLinksBuilder().setNode(1).setAnswered(50);
+      node.getHealthBuilder().addBalancersBuilder().addUnreachable(1);
+    }
+    assertThat(texts())
+        .containsExactly(
+            "g1: no balancer reaches its leader n1; check the network from the balancers to a:1",
+            "n1: no balancer reaches it, although other nodes do;"
+                + " check the network from the balancers to a:1");
+  }
+
+  @Test
   void aLostQuorumNamesTheNodesToStartAndTheShareOfKeys() {
     group(1, 4_096, 1, 2, 4);
     group(2, 12_288, 1, 3, 5);

@@ -41,7 +41,17 @@ public final class NodesCommand implements Callable<Integer> {
   @Command(name = "list", description = "The same as flotilla nodes.")
   int list(@Mixin ClientOptions options) {
     Overview overview = new TopologyApi(options.client()).overview();
-    Table table = new Table("NODE", "ADDRESS", "ZONE", "STATE", "HEALTH", ">SCORE", ">LEADS", ">DISK FREE", "GROUPS");
+    Table table =
+        new Table(
+            "NODE",
+            "ADDRESS",
+            "ZONE",
+            "STATE",
+            "HEALTH",
+            ">SCORE",
+            ">LEADS",
+            ">DISK FREE",
+            "GROUPS");
     StringBuilder reasons = new StringBuilder();
     for (Overview.Node node : overview.nodes()) {
       HealthSummary health = node.health();
@@ -59,7 +69,8 @@ public final class NodesCommand implements Callable<Integer> {
           node.answers() ? Amounts.bytes(node.diskFreeBytes()) : "",
           String.join(" ", node.groups()));
     }
-    options.print(terminal, overview, table.text(terminal) + reasons + GroupsCommand.underWay(overview));
+    options.print(
+        terminal, overview, table.text(terminal) + reasons + GroupsCommand.underWay(overview));
     return ExitCode.DONE;
   }
 

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,7 +25,6 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A cluster whose nodes all suffer alike repairs nothing and moves no leader back and forth. It has
@@ -52,8 +52,7 @@ final class BusyClusterIT {
   @BeforeAll
   static void start() throws IOException {
     System.out.println("logs: " + directory);
-    cluster =
-        WatchedCluster.start(directory, 4, List.of("n2, n3, n4", "n1, n3, n4", "n1, n2, n4"));
+    cluster = WatchedCluster.start(directory, 4, List.of("n2, n3, n4", "n1, n3, n4", "n1, n2, n4"));
     if (MINUTES == 0) {
       cluster.set(Map.of("degraded-after", "6s", "dead-after", "6s"));
     }
@@ -131,7 +130,9 @@ final class BusyClusterIT {
       // Leaders are evened out once at the start, and may be again after each election.
       long moved = steps.stream().filter(line -> line.contains("=" + group.name() + " ")).count();
       long terms = group.term() - FIRST.get(group.name()).getTerm();
-      assertThat(moved).as("moves of a leader: %s", steps).isLessThanOrEqualTo(1 + Math.max(0, terms - moved));
+      assertThat(moved)
+          .as("moves of a leader: %s", steps)
+          .isLessThanOrEqualTo(1 + Math.max(0, terms - moved));
       elections += Math.max(0, terms - moved);
     }
     return "%d steps, %d elections, %d changes of suspicion"

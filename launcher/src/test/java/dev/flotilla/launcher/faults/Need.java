@@ -35,9 +35,7 @@ enum Need {
 
   /** Why the trial fails on this network; empty when it works. */
   static Optional<String> onNetwork(ClusterNetwork network, Trial trial) {
-    return network
-        .whyNotSeparate()
-        .or(() -> attempt(() -> trial.run((Namespaces) network)));
+    return network.whyNotSeparate().or(() -> attempt(() -> trial.run((Namespaces) network)));
   }
 
   @FunctionalInterface

@@ -13,7 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** Clients that write through a balancer, each one request at a time, and note how long it takes. */
+/**
+ * Clients that write through a balancer, each one request at a time, and note how long it takes.
+ */
 final class TimedWriters implements AutoCloseable {
   private static final int KEYS = 10_000;
   private static final int TIMEOUT_MILLIS = 10_000;

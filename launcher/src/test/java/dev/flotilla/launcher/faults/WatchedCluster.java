@@ -53,13 +53,15 @@ final class WatchedCluster implements AutoCloseable {
       yaml.append("\n  - {name: %s, grpc: \"%s\", http: \"%s\"}".formatted(name, grpc(node), http));
       List<String> arguments = List.of("node", "--config", config.toString(), "--name", name);
       nodes.add(
-          new ServerProcess(name, network.inside(node), arguments, directory.resolve(name + ".out")));
+          new ServerProcess(
+              name, network.inside(node), arguments, directory.resolve(name + ".out")));
     }
     Files.writeString(config, yaml + "\n");
     SuiteSecurity.useCertificates(config);
     admin = new SuiteAdmin();
     List<String> arguments = List.of("balancer", "--config", config.toString());
-    balancer = new ServerProcess("balancer", List.of(), arguments, directory.resolve("balancer.out"));
+    balancer =
+        new ServerProcess("balancer", List.of(), arguments, directory.resolve("balancer.out"));
   }
 
   static WatchedCluster start(Path directory, int size, List<String> groups) throws IOException {
