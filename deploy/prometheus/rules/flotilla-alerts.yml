@@ -256,27 +256,27 @@ groups:
     rules:
       # The cluster has already waited before it says so.
       - alert: FlotillaNodeDegraded
-        expr: max by (node) (flotilla_health_degraded) == 1
+        expr: min by (node) (flotilla_health_score) and max by (node) (flotilla_health_degraded) == 1
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: Node {{ $labels.node }} is degraded.
           description: >-
-            {{ $labels.node }} works much worse than the other nodes, so its leaderships move away. "flotilla nodes"
-            names the reason.
+            {{ $labels.node }} has worked much worse than the other nodes, so its leaderships move away. Its score is
+            now {{ $value }}, and "flotilla nodes" names the reason.
           runbook_url: docs/runbook.md#flotillanodedegraded
 
       - alert: FlotillaNodeDead
-        expr: max by (node) (flotilla_health_dead) == 1
+        expr: sum by (node) (flotilla_health_dead) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: Node {{ $labels.node }} is dead.
           description: >-
-            No node has heard {{ $labels.node }} for so long that its replicas move to other nodes, if there are any and
-            {{ $labels.node }} is not paused.
+            {{ $value }} of the balancers report that {{ $labels.node }} is dead. Its replicas move to other nodes, if
+            there are any and it is not paused.
           runbook_url: docs/runbook.md#flotillanodedead
 
       # Longer than a restart takes. Clients do not notice one missing node.

@@ -7,6 +7,18 @@ rule_files:
 
 evaluation_interval: 1m
 
+group_eval_order:
+  - flotilla-requests
+  - flotilla-raft
+  - flotilla-disk
+  - flotilla-process
+  - flotilla-leaders
+  - flotilla-replication
+  - flotilla-storage
+  - flotilla-traffic
+  - flotilla-processes
+  - flotilla-security
+
 tests:
   - name: a degraded node, which two balancers report
     interval: 1m
@@ -17,6 +29,10 @@ tests:
         values: 0+0x4 1+0x9 0+0x5
       - series: flotilla_health_degraded{job="flotilla-balancer", instance="a:8080", node="n2"}
         values: 0+0x20
+      - series: flotilla_health_score{job="flotilla-balancer", instance="a:8080", node="n1"}
+        values: 12+0x20
+      - series: flotilla_health_score{job="flotilla-balancer", instance="a:8080", node="n2"}
+        values: 40+0x20
     alert_rule_test:
       - eval_time: 5m
         alertname: FlotillaNodeDegraded
@@ -27,8 +43,8 @@ tests:
             exp_annotations:
               summary: Node n1 is degraded.
               description: >-
-                n1 works much worse than the other nodes, so its leaderships move away. "flotilla nodes" names the
-                reason.
+                n1 has worked much worse than the other nodes, so its leaderships move away. Its score is now 12, and
+                "flotilla nodes" names the reason.
               runbook_url: docs/runbook.md#flotillanodedegraded
       - eval_time: 16m
         alertname: FlotillaNodeDegraded
@@ -48,6 +64,6 @@ tests:
             exp_annotations:
               summary: Node n3 is dead.
               description: >-
-                No node has heard n3 for so long that its replicas move to other nodes, if there are any and n3 is not
-                paused.
+                1 of the balancers report that n3 is dead. Its replicas move to other nodes, if there are any and it is
+                not paused.
               runbook_url: docs/runbook.md#flotillanodedead

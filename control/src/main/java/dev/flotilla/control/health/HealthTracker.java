@@ -82,8 +82,7 @@ final class HealthTracker {
     for (NodeStatus status : reports.nodes().values()) {
       for (ReplicaStatus replica : status.getReplicasList()) {
         for (PeerProgress peer : replica.getPeersList()) {
-          // A new leader counts from its election, and has no match until the peer answers.
-          if (peer.getMatchIndex() > 0 && peer.getSinceContactMillis() < recentMillis) {
+          if (peer.getSinceContactMillis() < recentMillis) {
             heard.add(peer.getNode());
           }
         }
@@ -106,17 +105,16 @@ final class HealthTracker {
           node,
           reports.answers(node)
               ? new NodeHealth(Liveness.LIVENESS_ALIVE, scores.of(node), mark)
-              : new NodeHealth(whileSilent(node, history, mark, settings), Score.SILENT, mark));
+              : new NodeHealth(whileSilent(history, mark, settings), Score.SILENT, mark));
     });
     return new HealthView(view);
   }
 
-  private Liveness whileSilent(
-      int node, NodeHistory history, HealthMark mark, HealthSettings settings) {
+  private Liveness whileSilent(NodeHistory history, HealthMark mark, HealthSettings settings) {
     boolean staysDead =
         mark.getLiveness() == Liveness.LIVENESS_DEAD
             && history.isSuspect()
-            && !scores.isHeard(node);
+            && !history.isHeardForSure(settings);
     return staysDead || history.isDead(settings)
         ? Liveness.LIVENESS_DEAD
         : Liveness.LIVENESS_SUSPECT;

@@ -10,6 +10,7 @@ final class NodeHistory {
   private final PhiAccrual detector;
   private @Nullable NodeStatus last;
   private boolean suspect;
+  private long heardNanos;
   private long unheardNanos;
   private long badNanos;
   private long goodNanos;
@@ -44,7 +45,12 @@ final class NodeHistory {
    * @param heard whether other nodes hear it
    */
   void advance(long nanos, Score score, boolean heard, HealthSettings settings) {
-    unheardNanos = suspect && !heard ? unheardNanos + nanos : 0;
+    heardNanos = heard ? heardNanos + nanos : 0;
+    if (!suspect || isHeardForSure(settings)) {
+      unheardNanos = 0;
+    } else if (!heard) {
+      unheardNanos += nanos;
+    }
     boolean answers = last != null;
     // Good moments count against bad ones. Otherwise one good report would excuse a sick node.
     long change = answers && score.isBad() ? nanos : -nanos;
@@ -52,6 +58,11 @@ final class NodeHistory {
     goodNanos = answers && score.isGood() ? goodNanos + nanos : 0;
     boolean noBalancer = answers && score.symptom() == Symptom.SYMPTOM_NO_BALANCER;
     noBalancerNanos = noBalancer ? noBalancerNanos + nanos : 0;
+  }
+
+  /** A leader that is new, or was paused, takes all its followers as heard for a moment (H28). */
+  boolean isHeardForSure(HealthSettings settings) {
+    return heardNanos > 3 * settings.silenceNanos();
   }
 
   boolean isDead(HealthSettings settings) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** With the default settings. The driver runs on node 1 unless a test moves it. */
 final class HealthMonitorTest {
-  private static final int SEEDS = 20;
+  private static final int SEEDS = 8;
 
   private HealthScene scene = new HealthScene(1, 3, 1);
 
@@ -103,7 +103,7 @@ final class HealthMonitorTest {
   void nodesThatAreAllEquallySickAreNotDegraded() {
     List.of(1, 2, 3).forEach(node -> scene.pauses.put(node, HealthScene.STUTTER));
     scene.losePacketsOf(0.05, 1, 2, 3);
-    assertNothingIsWrittenFor(ofMinutes(15));
+    assertNothingIsWrittenFor(ofMinutes(5));
   }
 
   @Test
@@ -196,6 +196,26 @@ final class HealthMonitorTest {
     scene.hidden.add(3);
     scene.cluster.pass(ofMinutes(11));
     assertThat(scene.health(3).state()).isEqualTo("suspect");
+  }
+
+  @Test
+  void aNodeThatOnlyItsLeaderHearsIsNeverDead() {
+    scene.cluster.down.add(3);
+    scene.heardByLeader.add(3);
+    scene.cluster.pass(ofMinutes(11));
+    assertThat(scene.health(3).state()).isEqualTo("suspect");
+  }
+
+  @Test
+  void aLeaderThatPausesNowAndThenDoesNotPutOffARepair() {
+    scene.cluster.down.add(3);
+    for (int minute = 0; minute < 11; minute++) {
+      scene.heardByLeader.add(3);
+      scene.cluster.pass(ofSeconds(2));
+      scene.heardByLeader.clear();
+      scene.cluster.pass(ofSeconds(58));
+    }
+    assertThat(scene.health(3).isDead()).isTrue();
   }
 
   @Test

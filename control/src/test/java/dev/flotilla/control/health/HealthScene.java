@@ -46,6 +46,9 @@ final class HealthScene {
   /** Nodes that run, but do not answer the driver. */
   final Set<Integer> hidden = new TreeSet<>();
 
+  /** Nodes that the leader of the first group takes as heard. */
+  final Set<Integer> heardByLeader = new TreeSet<>();
+
   HealthMonitor monitor;
   private int driver;
   private final Random random;
@@ -114,8 +117,17 @@ final class HealthScene {
                     .status(node, "")
                     .join()
                     .filter(_ -> !hidden.contains(node))
-                    .map(it -> it.toBuilder().setHealth(reporters.get(node).report()).build())));
+                    .map(this::withReport)));
     return answer;
+  }
+
+  private NodeStatus withReport(NodeStatus status) {
+    NodeStatus.Builder full =
+        status.toBuilder().setHealth(reporters.get(status.getNode()).report());
+    if (status.getNode() == 1) {
+      heardByLeader.forEach(peer -> full.getReplicasBuilder(0).addPeersBuilder().setNode(peer));
+    }
+    return full.build();
   }
 
   private RouterEnvironment environment(int process, BooleanSupplier lives) {
