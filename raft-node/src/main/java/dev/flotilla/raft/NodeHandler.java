@@ -53,6 +53,11 @@ public interface NodeHandler {
     return CompletableFuture.completedFuture(false);
   }
 
+  /** Cuts, checkpoints and the log, for backups. */
+  default BackupHandler backup() {
+    throw new UnsupportedOperationException("this node gives no backups");
+  }
+
   CompletableFuture<TransferLeadershipReply> transferLeadership(TransferLeadershipRequest request);
 
   /**

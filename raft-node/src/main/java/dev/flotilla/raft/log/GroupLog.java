@@ -41,6 +41,11 @@ public final class GroupLog implements LogReader {
     return state.entries().sizeBytes();
   }
 
+  /** Whether the node's log cannot shrink by this many bytes while it keeps the entry. */
+  public boolean isAmongOldest(long index, long bytes) {
+    return log.isAmongOldest(LogPointer.sequence(state.entries().location(index)), bytes);
+  }
+
   @Override
   public List<Entry> read(long from, long to, long maxBytes) {
     log.checkUsable();

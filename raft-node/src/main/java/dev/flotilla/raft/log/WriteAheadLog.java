@@ -261,6 +261,12 @@ public final class WriteAheadLog implements AutoCloseable {
     return bytes;
   }
 
+  /** The active segment never is: no compaction frees it. */
+  boolean isAmongOldest(long sequence, long bytes) {
+    return sequence != writer.segment().sequence
+        && segments.headMap(sequence).values().stream().mapToLong(Segment::end).sum() < bytes;
+  }
+
   /** The group whose old entries keep the oldest segment alive: compact it to free space (H53). */
   public Optional<Integer> groupHoldingOldestSegment() {
     GroupState holder = null;

@@ -63,6 +63,9 @@ sealed interface LoopEvent {
   /** Another thread has done its step of opening or deleting a replica. */
   record StepDone(Runnable next) implements LoopEvent {}
 
+  /** A step of {@link NodeBackup}. Exactly one of the two completes its answer. */
+  record BackupRequested(Runnable run, Runnable refuse) implements LoopEvent {}
+
   record AddressesChanged(Map<Integer, String> registered) implements LoopEvent {}
 
   /** Transfer leaderships, finish pending requests, flush; stop waiting at the deadline. */

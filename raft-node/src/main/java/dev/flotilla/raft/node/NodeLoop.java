@@ -150,7 +150,7 @@ public final class NodeLoop {
       peerSet.refresh(replicas.values(), context.nowNanos);
       for (Replica replica : replicas.values()) {
         replica.submitCommitted();
-        replica.compactIfDue();
+        replica.compaction.startIfDue();
       }
       enforceWalLimit();
     } catch (StorageFailure e) {
@@ -219,6 +219,7 @@ public final class NodeLoop {
       case LoopEvent.BootstrapRequested requested -> hosted.bootstrap(requested.done());
       case LoopEvent.CopyRequested requested ->
           ReplicaCopier.start(context, queue, wal, hosted, requested);
+      case LoopEvent.BackupRequested requested -> requested.run().run();
       case LoopEvent.StepDone step -> step.next().run();
       case LoopEvent.AddressesChanged changed -> {
         context.addresses.setRegistered(changed.registered());
@@ -359,19 +360,21 @@ public final class NodeLoop {
       quiet = wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
       writtenAtQuietCheck = wal.writtenBytes();
       if (quiet) {
-        replicas.values().forEach(Replica::compactPastSnapshot);
+        replicas.values().forEach(replica -> replica.compaction.startPastSnapshot());
       }
     }
     quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
     // Without writes no group reaches its own limits, so a quiet node would keep its files for
     // good.
     long limit = context.options.limits().maxWalBytes();
-    if (wal.sizeBytes() <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {
+    long size = wal.sizeBytes();
+    if (size <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {
       return;
     }
+    replicas.values().forEach(replica -> replica.compaction.yieldToLimit(size - limit));
     Optional<Integer> holder = wal.groupHoldingOldestSegment();
     if (holder.isPresent() && replicas.containsKey(holder.get())) {
-      replica(holder.get()).compactNow();
+      replica(holder.get()).compaction.startNow();
     }
   }
 
@@ -494,6 +497,7 @@ public final class NodeLoop {
       case LoopEvent.BootstrapRequested requested ->
           requested.done().completeExceptionally(stopped);
       case LoopEvent.CopyRequested requested -> requested.done().completeExceptionally(stopped);
+      case LoopEvent.BackupRequested requested -> requested.refuse().run();
       case LoopEvent.PeerDisconnected _, LoopEvent.StepDone _, LoopEvent.AddressesChanged _ -> {}
     }
   }

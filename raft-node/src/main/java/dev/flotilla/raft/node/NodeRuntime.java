@@ -9,6 +9,7 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.raft.BackupHandler;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.MemberChangeListener;
@@ -59,6 +60,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private final SnapshotWorker snapshots;
   private final ClientIngress ingress;
   private final NodeReceiver receiver;
+  private final NodeBackup backup;
   private final NodeMetrics metrics;
   private final NodeEvents events;
   private final CompletableFuture<Void> bootstrapRequested = new CompletableFuture<>();
@@ -95,6 +97,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     recovered.forEach(replicas::add);
     loop = new NodeLoop(context, queue, wal, replicas, incarnation, fatal);
     ingress = new ClientIngress(limits, replicas.accepting, env.clock(), queue, metrics);
+    backup = new NodeBackup(context, queue, replicas.open);
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
 
@@ -134,6 +137,11 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
             .setText(command)
             .setCaller(caller)
             .setResult(result));
+  }
+
+  @Override
+  public BackupHandler backup() {
+    return backup;
   }
 
   public Transport.Receiver receiver() {

@@ -14,6 +14,10 @@ import dev.flotilla.raft.request.PendingProposals;
 import dev.flotilla.raft.request.PendingReads;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +39,9 @@ final class ApplyQueue {
   private final ClientRequests requests;
   private final LeaderClock leaderClock;
   private final List<ReadyRead> readyReads = new ArrayList<>();
+
+  /** State hashes that are wanted, by an index above {@link #submittedIndex}. */
+  private final NavigableMap<Long, CompletableFuture<OptionalLong>> hashes = new TreeMap<>();
 
   /** The last entry that is committed and durable. */
   private long target;
@@ -120,6 +127,7 @@ final class ApplyQueue {
     target = base.index();
     submittedIndex = base.index();
     installing = new Installing(base, offered);
+    abandonHashes();
   }
 
   /** All writes so far are durable: installs a waiting snapshot. */
@@ -139,7 +147,36 @@ final class ApplyQueue {
 
   /** The next entries to submit, see {@link RaftCore#entries}. */
   List<Entry> next() {
-    return core.entries(submittedIndex + 1, target, Applier.PAGE_BYTES);
+    long last = hashes.isEmpty() ? target : Math.min(target, hashes.firstKey());
+    return core.entries(submittedIndex + 1, last, Applier.PAGE_BYTES);
+  }
+
+  /** The state hash once the index is applied; empty if the state has passed it, or cannot say. */
+  CompletableFuture<OptionalLong> hashAt(long index) {
+    var hash = hashes.computeIfAbsent(index, _ -> new CompletableFuture<>());
+    submitHashes();
+    return hash;
+  }
+
+  private void submitHashes() {
+    while (!hashes.isEmpty() && hashes.firstKey() <= submittedIndex) {
+      var wanted = hashes.pollFirstEntry();
+      var work =
+          new ApplierWork.Inspect<>(
+              stateMachine.group,
+              machine ->
+                  machine.applied().index() == wanted.getKey()
+                      ? OptionalLong.of(machine.stateHash())
+                      : OptionalLong.empty());
+      var _ =
+          work.answer().exceptionally(_ -> OptionalLong.empty()).thenAccept(wanted.getValue()::complete);
+      context.applier.submit(work);
+    }
+  }
+
+  void abandonHashes() {
+    hashes.values().forEach(hash -> hash.complete(OptionalLong.empty()));
+    hashes.clear();
   }
 
   void submit(List<Entry> entries) {
@@ -157,6 +194,7 @@ final class ApplyQueue {
     submittedIndex = entries.getLast().index();
     submittedBytes += bytes;
     context.applier.submit(new ApplierWork.Apply(stateMachine.group, entries, proposals, bytes));
+    submitHashes();
   }
 
   /** Submits the reads that are ready, behind the entries. */

@@ -49,6 +49,9 @@ final class ClientRequests {
   private List<ClientCall> queries = new ArrayList<>();
   private List<ClientCall> leaseQueries = new ArrayList<>();
 
+  /** Commands that wait for the end of a cut; null = there is no hold. */
+  private @Nullable List<ClientCall> held;
+
   /** The id of the next proposal or read, unique until the replica restarts. */
   private long nextId = 1;
 
@@ -114,7 +117,7 @@ final class ClientRequests {
       return;
     }
     switch (kind) {
-      case COMMAND -> commands.add(call);
+      case COMMAND -> (held == null ? commands : held).add(call);
       case QUERY -> queries.add(call);
       case LEASE_QUERY -> leaseQueries.add(call);
       case STALE_QUERY ->
@@ -127,6 +130,22 @@ final class ClientRequests {
                   Long.MAX_VALUE,
                   leaderClock.millis()));
     }
+  }
+
+  /** Keeps commands back. The limit of requests in flight bounds them. */
+  void hold() {
+    held = new ArrayList<>();
+  }
+
+  boolean isHolding() {
+    return held != null;
+  }
+
+  /** Ends the hold. The caller must take or refuse the returned commands. */
+  List<ClientCall> release() {
+    List<ClientCall> waiting = held == null ? List.of() : held;
+    held = null;
+    return waiting;
   }
 
   boolean hasGathered() {
@@ -262,11 +281,12 @@ final class ClientRequests {
   }
 
   boolean isIdle() {
-    return proposals.isEmpty() && reads.isEmpty() && !hasGathered();
+    return proposals.isEmpty() && reads.isEmpty() && !hasGathered() && !isHolding();
   }
 
   /** Answers all open requests because the replica or the node stops. */
   void close(ErrorCode error, String message) {
+    commands.addAll(release());
     for (List<ClientCall> gathered : List.of(commands, queries, leaseQueries)) {
       gathered.forEach(call -> refuse(call, error, message));
       gathered.clear();

@@ -8,7 +8,8 @@ import dev.flotilla.raft.log.GroupLog;
  * (H53), also hold for followers, because their disks fill as well (H52).
  *
  * <p>First the state machine is flushed. Then the log is cut at the flushed position, minus a
- * reserve for slow followers.
+ * reserve for slow followers, and never after an entry that a backup agent lacks. The limit of the
+ * node's log overrides that, see {@link #giveUp}.
  */
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;
@@ -29,6 +30,9 @@ final class CompactionPolicy {
 
   private long bytesAtFlush;
   private long notBeforeNanos;
+
+  /** No entry up to this index is kept for an agent. */
+  private long givenUpIndex;
 
   CompactionPolicy(NodeOptions.Limits limits, GroupLog log, long nowNanos) {
     notBeforeNanos = nowNanos;
@@ -70,9 +74,25 @@ final class CompactionPolicy {
     bytes = 0;
   }
 
+  /** The entries up to {@code index} must go, whether the agents have them or not. */
+  void giveUp(long index) {
+    givenUpIndex = index;
+    // Makes a compaction due.
+    bytes = Math.max(bytes, compactBytes);
+  }
+
+  /** The entries after the result are kept for agents that have all up to {@code archived}. */
+  long keptAfter(long archived) {
+    return Math.max(archived, givenUpIndex);
+  }
+
   /** Returns where to cut the log, once the state up to {@code flushedIndex} is durable. */
-  long end(long flushedIndex, GroupLog log) {
+  long end(long flushedIndex, GroupLog log, long archived) {
     flushing = false;
+    return Math.min(beforeReserve(flushedIndex, log), keptAfter(archived));
+  }
+
+  private long beforeReserve(long flushedIndex, GroupLog log) {
     if (forced) {
       return flushedIndex;
     }

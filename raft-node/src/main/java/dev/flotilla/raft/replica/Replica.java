@@ -5,7 +5,6 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.apply.Applier;
-import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.CoreStatus;
@@ -51,6 +50,8 @@ public final class Replica implements Effects {
   public final ReplicaFolder folder;
   public final ReplicaTransfers transfers;
   public final ReplicaMembers members;
+  public final ReplicaCuts cuts;
+  public final ReplicaCompaction compaction;
   private final ClientRequests requests;
   private final ReplicaIdentity identity;
   private final LeaderClock leaderClock;
@@ -58,7 +59,6 @@ public final class Replica implements Effects {
   private final RaftCore core;
   private final GroupLog stored;
   private final StateMachineHandle stateMachine;
-  private final CompactionPolicy compaction;
   private final ReplicaSnapshots snapshots;
   private final ApplyQueue applyQueue;
   private final ReplicaEvents events;
@@ -114,7 +114,8 @@ public final class Replica implements Effects {
     this.requests = new ClientRequests(context, stateMachine, leaderClock);
     this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
-    this.compaction = new CompactionPolicy(context.options.limits(), stored, context.nowNanos);
+    this.cuts = new ReplicaCuts(context, this, requests, applyQueue, leaderClock);
+    this.compaction = new ReplicaCompaction(context, this, stored, applyQueue);
     this.snapshots = new ReplicaSnapshots(context, group, metrics);
     CoreStatus status = core.status(context.nowNanos);
     this.role = status.role();
@@ -164,6 +165,16 @@ public final class Replica implements Effects {
     return entries;
   }
 
+  /** Committed entries up to {@code to}, as many as fit; none if {@code from} is later. */
+  public List<Entry> committed(long from, long to, long maxBytes) {
+    long last = Math.min(to, applyQueue.target());
+    try {
+      return from > last ? List.of() : stored.read(from, last, maxBytes);
+    } catch (UncheckedIOException e) {
+      throw new StorageFailure("reading the log of " + name, e);
+    }
+  }
+
   public boolean isQuiescent() {
     return failure == null && core.isQuiescent();
   }
@@ -195,6 +206,7 @@ public final class Replica implements Effects {
       step(new Input.Tick());
     }
     requests.expire();
+    cuts.tick();
     transfers.startIfDiskFull();
   }
 
@@ -243,15 +255,8 @@ public final class Replica implements Effects {
     switch (event) {
       case ApplyEvent.Applied applied -> applied(applied);
       case ApplyEvent.Flushed flushed ->
-          step(new Input.Compact(compaction.end(flushed.position().index(), stored)));
-      case ApplyEvent.FlushFailed failed -> {
-        log.warn(
-            "{} {}: the log cannot be compacted: {}",
-            context.options.name(),
-            name,
-            failed.reason());
-        compaction.failed(context.nowNanos);
-      }
+          step(new Input.Compact(compaction.flushed(flushed.position().index())));
+      case ApplyEvent.FlushFailed failed -> compaction.failed(failed.reason());
       case ApplyEvent.DiskSpaceChanged changed -> {
         metrics.waitsForSpace.set(!changed.hasSpace());
         requests.diskSpaceChanged(changed.hasSpace());
@@ -333,7 +338,7 @@ public final class Replica implements Effects {
 
   /** Until an entry of this leader's term is applied, the log may already hold the command. */
   private boolean mayProposeWake() {
-    return leads() && !draining && applyQueue.applied().term() == term;
+    return leads() && !draining && !requests.isHolding() && applyQueue.applied().term() == term;
   }
 
   // ---------------------------------------------------------------- effects
@@ -369,7 +374,10 @@ public final class Replica implements Effects {
           requests.refused(refused.proposalId(), refused.reason());
         }
       }
-      case Effect.ReadReady ready -> applyQueue.ready(requests.takeRead(ready), ready);
+      case Effect.ReadReady ready -> {
+        cuts.readReady(ready.readId());
+        applyQueue.ready(requests.takeRead(ready), ready);
+      }
       case Effect.ReadRefused refused -> requests.readRefused(refused.readId(), refused.reason());
       case Effect.SnapshotNeeded needed ->
           snapshots.needed(needed.peer(), term, stored.base().index());
@@ -499,32 +507,8 @@ public final class Replica implements Effects {
       applyQueue.submit(entries);
     }
     applyQueue.submitReads(term);
+    cuts.advance();
     stateMachine.loopWaits = draining || applyQueue.isBehind();
-  }
-
-  public void compactIfDue() {
-    if (failure == null && compaction.isDue(context.nowNanos)) {
-      startCompaction(false);
-    }
-  }
-
-  /** The node's log is over its limit, and this group holds the oldest segment (H53). */
-  public void compactNow() {
-    if (failure == null && compaction.mayFlush(context.nowNanos)) {
-      startCompaction(true);
-    }
-  }
-
-  /** Compacts the log if that makes a stored snapshot obsolete: it may hold long-deleted data. */
-  public void compactPastSnapshot() {
-    if (context.snapshots.exchange().store(group).hasUnusedBefore(applyQueue.applied().index())) {
-      compactNow();
-    }
-  }
-
-  private void startCompaction(boolean force) {
-    compaction.begin(force);
-    context.applier.submit(new ApplierWork.Flush(group, force));
   }
 
   /** When this replica needs the next pass, on the monotonic clock. */
@@ -533,6 +517,7 @@ public final class Replica implements Effects {
       return Long.MAX_VALUE;
     }
     long deadline = Math.min(core.nextDeadlineNanos(), requests.nextDeadlineNanos());
+    deadline = Math.min(deadline, cuts.nextDeadlineNanos());
     if (mayProposeWake()) {
       deadline = Math.min(deadline, wake.nextDeadlineNanos(context.nowNanos, leaderClock.millis()));
     }
@@ -541,6 +526,7 @@ public final class Replica implements Effects {
 
   /** Refuses new requests; those in flight are finished. */
   public void drain() {
+    cuts.release();
     draining = true;
     stateMachine.loopWaits = true;
   }
@@ -569,5 +555,7 @@ public final class Replica implements Effects {
   private void answerOpen(ErrorCode error, String message) {
     requests.close(error, message);
     applyQueue.refuseReads(error, message);
+    applyQueue.abandonHashes();
+    cuts.close();
   }
 }

@@ -1,0 +1,200 @@
+package dev.flotilla.raft.node;
+
+import dev.flotilla.proto.source.v1.Confirmation;
+import dev.flotilla.proto.source.v1.HoldReply;
+import dev.flotilla.proto.source.v1.HoldRequest;
+import dev.flotilla.proto.source.v1.LogEnd;
+import dev.flotilla.proto.source.v1.LogPage;
+import dev.flotilla.proto.source.v1.OpenCheckpointRequest;
+import dev.flotilla.proto.source.v1.OpenedCheckpoint;
+import dev.flotilla.proto.source.v1.ReadLogRequest;
+import dev.flotilla.proto.source.v1.ReleaseReply;
+import dev.flotilla.proto.source.v1.ReleaseRequest;
+import dev.flotilla.proto.source.v1.Verdict;
+import dev.flotilla.raft.BackupHandler;
+import dev.flotilla.raft.BackupRefusedException;
+import dev.flotilla.raft.BackupRefusedException.Reason;
+import dev.flotilla.raft.apply.ApplierWork;
+import dev.flotilla.raft.core.Entry;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.raft.replica.Replica;
+import dev.flotilla.raft.replica.ReplicaContext;
+import dev.flotilla.raft.replica.ReplicaCuts;
+import dev.flotilla.raft.wire.MessageCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Passes the calls of a backup to the loop and the applier. */
+final class NodeBackup implements BackupHandler {
+  private record Applied(long index, long stateHash) {}
+
+  private final ReplicaContext context;
+  private final EventQueue queue;
+
+  /** The loop's thread only. */
+  private final SortedMap<Integer, Replica> replicas;
+
+  NodeBackup(ReplicaContext context, EventQueue queue, SortedMap<Integer, Replica> replicas) {
+    this.context = context;
+    this.queue = queue;
+    this.replicas = replicas;
+  }
+
+  @Override
+  public CompletableFuture<HoldReply> hold(HoldRequest request) {
+    long millis = Math.min(Integer.toUnsignedLong(request.getLimitMillis()), MAX_HOLD_MILLIS);
+    return onLoop(() -> {
+      HoldReply.Builder reply = HoldReply.newBuilder();
+      for (Replica replica : replicas.values()) {
+        replica.cuts.hold(TimeUnit.MILLISECONDS.toNanos(millis)).ifPresent(reply::addLeads);
+      }
+      return reply.build();
+    });
+  }
+
+  @Override
+  public CompletableFuture<ReleaseReply> release(ReleaseRequest request) {
+    return onLoop(() -> releaseAll(request.getConfirmList())).thenCompose(NodeBackup::joined);
+  }
+
+  private List<CompletableFuture<Confirmation>> releaseAll(List<LogEnd> ends) {
+    List<CompletableFuture<Confirmation>> confirmations = new ArrayList<>();
+    for (LogEnd end : ends) {
+      Replica replica = replicas.get(end.getGroup());
+      confirmations.add(
+          replica == null
+              ? ReplicaCuts.refusal(end, Verdict.VERDICT_NOT_LEADER)
+              : replica.cuts.confirm(end));
+    }
+    replicas.values().forEach(replica -> replica.cuts.release());
+    return confirmations;
+  }
+
+  private static CompletableFuture<ReleaseReply> joined(List<CompletableFuture<Confirmation>> all) {
+    return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ ->
+            ReleaseReply.newBuilder()
+                .addAllConfirmations(all.stream().map(CompletableFuture::join).toList())
+                .build());
+  }
+
+  @Override
+  public CompletableFuture<LogPage> readLog(ReadLogRequest request) {
+    if (request.getFromIndex() < 1
+        || request.getMaxBytes() < 1
+        || request.getMaxBytes() > MAX_PAGE_BYTES) {
+      return CompletableFuture.failedFuture(
+          new BackupRefusedException(
+              Reason.INVALID,
+              "expected an index from 1, and from 1 to " + MAX_PAGE_BYTES + " bytes"));
+    }
+    return inspect(
+            request.getGroup(),
+            machine -> new Applied(machine.applied().index(), machine.stateHash()))
+        .thenCompose(applied -> onLoop(() -> page(request, applied)));
+  }
+
+  private LogPage page(ReadLogRequest request, Applied applied) {
+    Replica replica = working(request.getGroup());
+    long from = request.getFromIndex();
+    long base = replica.status().base().index();
+    if (from <= base) {
+      throw refusal(Reason.COMPACTED, "has compacted the log of " + replica.name + " up to " + base);
+    }
+    LogPage.Builder page =
+        LogPage.newBuilder().setAppliedIndex(applied.index()).setFromLeader(replica.leads());
+    long next = from;
+    for (Entry entry : replica.committed(from, applied.index(), request.getMaxBytes())) {
+      page.addEntries(MessageCodec.encode(entry));
+      next++;
+    }
+    if (next == applied.index() + 1) {
+      page.setStateHash(applied.stateHash());
+    }
+    return page.build();
+  }
+
+  @Override
+  public CompletableFuture<OpenedCheckpoint> checkpoint(
+      OpenCheckpointRequest request, String directory) {
+    return inspect(
+        request.getGroup(),
+        machine -> {
+          if (machine.applied().index() < request.getMinIndex()) {
+            throw refusal(Reason.UNAVAILABLE, "has not applied " + request.getMinIndex() + " yet");
+          }
+          AppliedPosition position = machine.checkpoint(directory);
+          return OpenedCheckpoint.newBuilder()
+              .setNode(context.options.node())
+              .setGroup(request.getGroup())
+              .setIndex(position.index())
+              .setTerm(position.term())
+              .setStateHash(machine.stateHash())
+              .setClockMillis(machine.clockMillis())
+              .build();
+        });
+  }
+
+  @Override
+  public void keepLog(String agent, Map<Integer, Long> archived, long forMillis) {
+    long untilNanos = context.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(forMillis);
+    context.retention.keep(agent, archived, untilNanos);
+  }
+
+  @Override
+  public CompletableFuture<Optional<GroupTime>> timeOf(int group) {
+    return onLoop(() ->
+        Optional.ofNullable(replicas.get(group))
+            .map(replica -> new GroupTime(replica.cuts.groupMillis(), replica.leads())));
+  }
+
+  /** Goes through the loop, which knows whether the applier has the group. */
+  private <T> CompletableFuture<T> inspect(int group, Function<StateMachine, T> action) {
+    return onLoop(() -> {
+          var work = new ApplierWork.Inspect<>(working(group).group, action);
+          context.applier.submit(work);
+          return work.answer();
+        })
+        .thenCompose(answer -> answer);
+  }
+
+  private Replica working(int group) {
+    Replica replica = replicas.get(group);
+    if (replica == null || replica.failure() != null) {
+      throw refusal(Reason.UNAVAILABLE, "has no working replica of group " + group);
+    }
+    return replica;
+  }
+
+  private <T> CompletableFuture<T> onLoop(Supplier<T> action) {
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    Runnable run =
+        () -> {
+          try {
+            answer.complete(action.get());
+          } catch (BackupRefusedException e) {
+            answer.completeExceptionally(e);
+          }
+        };
+    Runnable refuse =
+        () ->
+            answer.completeExceptionally(
+                refusal(Reason.UNAVAILABLE, "has stopped or is overloaded"));
+    if (!queue.ask(new LoopEvent.BackupRequested(run, refuse))) {
+      refuse.run();
+    }
+    return answer;
+  }
+
+  private BackupRefusedException refusal(Reason reason, String predicate) {
+    return new BackupRefusedException(reason, context.options.name() + " " + predicate);
+  }
+}

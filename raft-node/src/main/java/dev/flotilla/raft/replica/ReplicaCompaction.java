@@ -1,0 +1,93 @@
+package dev.flotilla.raft.replica;
+
+import dev.flotilla.raft.apply.ApplierWork;
+import dev.flotilla.raft.log.GroupLog;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts the compactions of one replica's log that its {@link CompactionPolicy} wants. */
+public final class ReplicaCompaction {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaCompaction.class);
+
+  private final ReplicaContext context;
+  private final Replica replica;
+  private final GroupLog stored;
+  private final ApplyQueue applyQueue;
+  private final CompactionPolicy policy;
+
+  ReplicaCompaction(
+      ReplicaContext context, Replica replica, GroupLog stored, ApplyQueue applyQueue) {
+    this.context = context;
+    this.replica = replica;
+    this.stored = stored;
+    this.applyQueue = applyQueue;
+    this.policy = new CompactionPolicy(context.options.limits(), stored, context.nowNanos);
+  }
+
+  void applied(long entries, long bytes) {
+    policy.applied(entries, bytes);
+  }
+
+  /** Returns where to cut the log. */
+  long flushed(long index) {
+    return policy.end(index, stored, archived());
+  }
+
+  void failed(String reason) {
+    log.warn("{} {}: the log cannot be compacted: {}", context.options.name(), replica.name, reason);
+    policy.failed(context.nowNanos);
+  }
+
+  /** The archive gets no room that writes may soon need. */
+  private long archived() {
+    long archived = context.retention.archived(replica.group, context.nowNanos);
+    return archived != LogRetention.ALL_ARCHIVED && context.disk.isLow(context.nowNanos)
+        ? LogRetention.ALL_ARCHIVED
+        : archived;
+  }
+
+  public void startIfDue() {
+    if (policy.isDue(context.nowNanos)) {
+      start(false);
+    }
+  }
+
+  /** The node's log is too large, and this group holds the oldest segment (H53). */
+  public void startNow() {
+    if (policy.keptAfter(archived()) > stored.base().index()) {
+      start(true);
+    }
+  }
+
+  /** Compacts the log if that makes a stored snapshot obsolete: it may hold long-deleted data. */
+  public void startPastSnapshot() {
+    long applied = applyQueue.applied().index();
+    if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
+      startNow();
+    }
+  }
+
+  /**
+   * Stops keeping entries for the archive if they keep the node's log above its limit.
+   *
+   * @param excessBytes by how much the log is too large
+   */
+  public void yieldToLimit(long excessBytes) {
+    long kept = Math.max(policy.keptAfter(archived()), stored.base().index());
+    if (kept < stored.lastIndex() && stored.isAmongOldest(kept + 1, excessBytes)) {
+      log.warn(
+          "{} {}: the log is at its limit, so entries after {} are compacted though no backup has them",
+          context.options.name(),
+          replica.name,
+          kept);
+      policy.giveUp(stored.lastIndex());
+    }
+  }
+
+  private void start(boolean force) {
+    if (replica.failure() == null && policy.mayFlush(context.nowNanos)) {
+      policy.begin(force);
+      context.applier.submit(new ApplierWork.Flush(replica.group, force));
+    }
+  }
+}

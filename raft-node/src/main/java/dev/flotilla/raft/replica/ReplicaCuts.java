@@ -1,0 +1,177 @@
+package dev.flotilla.raft.replica;
+
+import dev.flotilla.proto.source.v1.Confirmation;
+import dev.flotilla.proto.source.v1.LogEnd;
+import dev.flotilla.proto.source.v1.Verdict;
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.raft.core.Input;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A leader's steps of a cut. The loop's thread only.
+ *
+ * <p>A position is confirmed if the log ended there from the hold to the release, the replica led
+ * in the same term after the release, and the entry is committed. So at any instant between hold
+ * and release, every write that had been acknowledged or read is at or before the position, and no
+ * later one is. The proof needs no clock. The hold only makes it likely that the log stands still:
+ * a leader that has released itself and has had nothing to propose still confirms.
+ */
+public final class ReplicaCuts {
+  private static final long CONFIRM_NANOS = 3_000_000_000L;
+  private static final int MAX_CONFIRMING = 8;
+
+  private static final class Confirming {
+    final CompletableFuture<Boolean> done = new CompletableFuture<>();
+    final LogEnd end;
+    final long readId;
+    final long deadlineNanos;
+    boolean quorumAnswered;
+
+    Confirming(LogEnd end, long readId, long deadlineNanos) {
+      this.end = end;
+      this.readId = readId;
+      this.deadlineNanos = deadlineNanos;
+    }
+  }
+
+  private final ReplicaContext context;
+  private final Replica replica;
+  private final ClientRequests requests;
+  private final ApplyQueue applyQueue;
+  private final LeaderClock leaderClock;
+  private final List<Confirming> confirming = new ArrayList<>();
+  private long heldUntilNanos;
+
+  ReplicaCuts(
+      ReplicaContext context,
+      Replica replica,
+      ClientRequests requests,
+      ApplyQueue applyQueue,
+      LeaderClock leaderClock) {
+    this.context = context;
+    this.replica = replica;
+    this.requests = requests;
+    this.applyQueue = applyQueue;
+    this.leaderClock = leaderClock;
+  }
+
+  /** The group's time, in milliseconds since 1970. */
+  public long groupMillis() {
+    return leaderClock.millis();
+  }
+
+  /**
+   * Keeps proposals back. A second hold does not prolong the first, so no write waits longer than
+   * one limit.
+   *
+   * @return empty unless this replica leads
+   */
+  public Optional<LogEnd> hold(long limitNanos) {
+    if (!replica.leads()) {
+      return Optional.empty();
+    }
+    if (limitNanos > 0 && !requests.isHolding()) {
+      heldUntilNanos = context.nowNanos + limitNanos;
+      requests.hold();
+    }
+    return Optional.of(logEnd());
+  }
+
+  private LogEnd logEnd() {
+    CoreStatus status = replica.status();
+    return LogEnd.newBuilder()
+        .setGroup(replica.group)
+        .setTerm(status.term())
+        .setIndex(status.lastIndex())
+        .build();
+  }
+
+  /** Proposes what was kept back. */
+  public void release() {
+    if (requests.isHolding()) {
+      requests.release().forEach(replica::take);
+      replica.submitGathered();
+    }
+  }
+
+  /** Confirms what {@link #hold} has answered. Must be called before {@link #release}. */
+  public CompletableFuture<Confirmation> confirm(LogEnd end) {
+    if (!leadsIn(end) || confirming.size() >= MAX_CONFIRMING) {
+      return refusal(end, Verdict.VERDICT_NOT_LEADER);
+    }
+    if (logEnd().getIndex() != end.getIndex()) {
+      return refusal(end, Verdict.VERDICT_LOG_GREW);
+    }
+    // Read before the round, whose heartbeats carry it to a quorum: no later leader is behind it.
+    Confirmation.Builder confirmed =
+        verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
+    var hash = applyQueue.hashAt(end.getIndex());
+    Confirming round = new Confirming(end, requests.nextId(), context.nowNanos + CONFIRM_NANOS);
+    confirming.add(round);
+    replica.step(new Input.Read(round.readId, false));
+    return round.done.thenCompose(led -> {
+      if (!led) {
+        return refusal(end, Verdict.VERDICT_NOT_LEADER);
+      }
+      return hash.thenApply(found -> {
+        found.ifPresent(confirmed::setStateHash);
+        return confirmed.build();
+      });
+    });
+  }
+
+  private boolean leadsIn(LogEnd end) {
+    return replica.leads() && replica.term() == end.getTerm();
+  }
+
+  public static CompletableFuture<Confirmation> refusal(LogEnd end, Verdict verdict) {
+    return CompletableFuture.completedFuture(verdict(end, verdict).build());
+  }
+
+  private static Confirmation.Builder verdict(LogEnd end, Verdict verdict) {
+    return Confirmation.newBuilder().setGroup(end.getGroup()).setVerdict(verdict);
+  }
+
+  /** A quorum has answered a read round, which may be that of a confirmation. */
+  void readReady(long readId) {
+    for (Confirming round : confirming) {
+      round.quorumAnswered |= round.readId == readId;
+    }
+  }
+
+  /** Ends a hold whose limit has passed, or whose leader has stepped down. */
+  void tick() {
+    if (requests.isHolding() && (context.nowNanos - heldUntilNanos >= 0 || !replica.leads())) {
+      release();
+    }
+  }
+
+  /** Answers the confirmations that are decided. */
+  void advance() {
+    if (!confirming.isEmpty()) {
+      confirming.removeIf(this::decide);
+    }
+  }
+
+  private boolean decide(Confirming round) {
+    if (!leadsIn(round.end) || context.nowNanos - round.deadlineNanos >= 0) {
+      return round.done.complete(false);
+    }
+    boolean proven = round.quorumAnswered && applyQueue.target() >= round.end.getIndex();
+    return proven && round.done.complete(true);
+  }
+
+  long nextDeadlineNanos() {
+    long next = requests.isHolding() ? heldUntilNanos : Long.MAX_VALUE;
+    return confirming.isEmpty() ? next : Math.min(next, confirming.getFirst().deadlineNanos);
+  }
+
+  /** The replica ends. */
+  void close() {
+    confirming.forEach(round -> round.done.complete(false));
+    confirming.clear();
+  }
+}
