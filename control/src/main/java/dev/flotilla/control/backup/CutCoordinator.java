@@ -1,0 +1,221 @@
+package dev.flotilla.control.backup;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.backup.LeaderAnswers.Leader;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.source.v1.Confirmation;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.CutGroup;
+import dev.flotilla.proto.source.v1.HoldRequest;
+import dev.flotilla.proto.source.v1.ReleaseReply;
+import dev.flotilla.proto.source.v1.ReleaseRequest;
+import dev.flotilla.proto.source.v1.Verdict;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Takes cuts, beside the leader of {@code meta}. It has no thread or clock, keeps nothing that a
+ * successor needs, and is safe beside a second one. Thread-safe.
+ *
+ * <ol start="0">
+ *   <li>Ask all nodes which groups they lead. If a group has no leader, hold nothing.
+ *   <li>Ask the leaders to hold. Each answers with the end of its log.
+ *   <li>When all have answered, release them. At this instant all logs ended there.
+ *   <li>Each leader confirms that: its log had not grown, it still leads, the entry is committed.
+ *   <li>Read {@code meta}. Groups are added once and removed once, so if it has the same ones as
+ *       before the cut, it had them at the cut.
+ * </ol>
+ */
+public final class CutCoordinator {
+  /** However often cuts are asked for, writes are held for a fifth of the time at most. */
+  private static final int PAUSE_FACTOR = 4;
+
+  private final int metaGroup;
+  private final CutCalls calls;
+  private final StateStore store;
+  private final RouterEnvironment environment;
+  private final HoldLimit limit = new HoldLimit();
+  private final AtomicBoolean running = new AtomicBoolean();
+  private volatile long notBeforeNanos;
+
+  public CutCoordinator(
+      int metaGroup, CutCalls calls, StateStore store, RouterEnvironment environment) {
+    this.metaGroup = metaGroup;
+    this.calls = calls;
+    this.store = store;
+    this.environment = environment;
+    this.notBeforeNanos = environment.ticker().nanoTime();
+  }
+
+  /** The limit of the next hold. */
+  public int holdLimitMillis() {
+    return limit.millis();
+  }
+
+  /**
+   * Makes one attempt.
+   *
+   * @param state any committed state of the cluster; an old one can only void the cut
+   * @return fails with a {@link VoidCutException}, or as the store does
+   */
+  public CompletableFuture<Cut> take(ClusterState state) {
+    if (!running.compareAndSet(false, true)) {
+      return CompletableFuture.failedFuture(new VoidCutException("another cut is being taken"));
+    }
+    Attempt attempt = new Attempt(state);
+    return pause()
+        .thenCompose(_ -> attempt.ask(new TreeSet<>(attempt.addresses.keySet()), 0))
+        .thenCompose(attempt::hold)
+        .thenCompose(cut -> store.read().thenApply(after -> ifSameGroups(cut, state, after)))
+        .whenComplete((_, _) -> running.set(false));
+  }
+
+  private CompletableFuture<Boolean> pause() {
+    long nanos = notBeforeNanos - environment.ticker().nanoTime();
+    if (nanos <= 0) {
+      return CompletableFuture.completedFuture(true);
+    }
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    environment.timer().after(nanos, () -> over.complete(true));
+    return over;
+  }
+
+  private static Cut ifSameGroups(Cut cut, ClusterState before, ClusterState after) {
+    if (!before.groups().keySet().equals(after.groups().keySet())
+        || !before.specs().keySet().equals(after.specs().keySet())) {
+      throw new VoidCutException("a group was added or removed during the cut");
+    }
+    return cut;
+  }
+
+  private final class Attempt {
+    final SortedMap<Integer, GroupLayout> groups;
+    final SortedMap<Integer, String> addresses;
+
+    Attempt(ClusterState state) {
+      groups = state.groups();
+      addresses = state.addresses();
+    }
+
+    CompletableFuture<SortedMap<Integer, Leader>> ask(SortedSet<Integer> nodes, int limitMillis) {
+      HoldRequest request = HoldRequest.newBuilder().setLimitMillis(limitMillis).build();
+      LeaderAnswers answers = new LeaderAnswers(groups.keySet(), nodes.size());
+      for (int node : nodes) {
+        var _ = calls.hold(node, address(node), request).thenAccept(held -> answers.add(node, held));
+      }
+      return answers.done;
+    }
+
+    CompletableFuture<Cut> hold(SortedMap<Integer, Leader> leaders) {
+      requireAll(leaders);
+      SortedSet<Integer> nodes = new TreeSet<>();
+      leaders.values().forEach(leader -> nodes.add(leader.node()));
+      int limitMillis = limit.millis();
+      long startedNanos = environment.ticker().nanoTime();
+      return ask(nodes, limitMillis)
+          .thenCompose(held -> {
+            long nowNanos = environment.ticker().nanoTime();
+            long roundNanos = nowNanos - startedNanos;
+            long heldNanos = Math.min(roundNanos, TimeUnit.MILLISECONDS.toNanos(limitMillis));
+            notBeforeNanos = nowNanos + PAUSE_FACTOR * heldNanos;
+            return release(nodes, held)
+                .thenApply(
+                    confirmed -> judge(held, confirmed, TimeUnit.NANOSECONDS.toMillis(roundNanos)));
+          });
+    }
+
+    /** Returns the confirmations by group. */
+    CompletableFuture<SortedMap<Integer, Confirmation>> release(
+        SortedSet<Integer> nodes, SortedMap<Integer, Leader> held) {
+      List<CompletableFuture<Optional<ReleaseReply>>> replies = new ArrayList<>();
+      for (int node : nodes) {
+        ReleaseRequest.Builder request = ReleaseRequest.newBuilder();
+        held.values().stream()
+            .filter(leader -> leader.node() == node)
+            .forEach(leader -> request.addConfirm(leader.end()));
+        replies.add(calls.release(node, address(node), request.build()));
+      }
+      requireAll(held);
+      return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+          .thenApply(_ -> {
+            SortedMap<Integer, Confirmation> byGroup = new TreeMap<>();
+            replies.stream()
+                .flatMap(reply -> reply.join().stream())
+                .flatMap(reply -> reply.getConfirmationsList().stream())
+                .forEach(confirmation -> byGroup.put(confirmation.getGroup(), confirmation));
+            return byGroup;
+          });
+    }
+
+    Cut judge(
+        SortedMap<Integer, Leader> held,
+        SortedMap<Integer, Confirmation> confirmations,
+        long roundMillis) {
+      Cut.Builder cut = Cut.newBuilder();
+      held.forEach((group, leader) -> {
+        Confirmation answer = confirmations.getOrDefault(group, Confirmation.getDefaultInstance());
+        requireConfirmed(group, answer.getVerdict(), roundMillis);
+        cut.addGroups(position(leader, answer));
+        if (group == metaGroup) {
+          cut.setLabelMillis(answer.getGroupMillis());
+        }
+      });
+      limit.sufficed(roundMillis);
+      return cut.build();
+    }
+
+    void requireConfirmed(int group, Verdict verdict, long roundMillis) {
+      String name = layout(group).getName();
+      if (verdict == Verdict.VERDICT_LOG_GREW) {
+        String why = name + " released itself after " + limit.millis() + " ms";
+        limit.tooShort(roundMillis);
+        throw new VoidCutException(why);
+      }
+      if (verdict != Verdict.VERDICT_CONFIRMED) {
+        throw new VoidCutException("the leader of " + name + " did not confirm that it leads");
+      }
+    }
+
+    CutGroup position(Leader leader, Confirmation confirmation) {
+      GroupLayout group = layout(leader.end().getGroup());
+      CutGroup.Builder position =
+          CutGroup.newBuilder()
+              .setGroup(group.getId())
+              .setName(group.getName())
+              .setKind(group.getKind())
+              .setIndex(leader.end().getIndex())
+              .setTerm(leader.end().getTerm());
+      if (confirmation.hasStateHash()) {
+        position.setStateHash(confirmation.getStateHash());
+      }
+      return position.build();
+    }
+
+    void requireAll(SortedMap<Integer, Leader> leaders) {
+      for (GroupLayout group : groups.values()) {
+        if (!leaders.containsKey(group.getId())) {
+          throw new VoidCutException(group.getName() + " has no leader that answers");
+        }
+      }
+    }
+
+    GroupLayout layout(int group) {
+      return Objects.requireNonNull(groups.get(group));
+    }
+
+    String address(int node) {
+      return Objects.requireNonNull(addresses.get(node));
+    }
+  }
+}

@@ -1,0 +1,50 @@
+package dev.flotilla.control.backup;
+
+import dev.flotilla.proto.source.v1.HoldReply;
+import dev.flotilla.proto.source.v1.LogEnd;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Collects the answers to one round of holds. It is complete as soon as every group has a leader, so
+ * that a node which is down and leads nothing delays no write.
+ */
+final class LeaderAnswers {
+  record Leader(int node, LogEnd end) {}
+
+  /** By group; lacks some if all nodes have answered or failed before. */
+  final CompletableFuture<SortedMap<Integer, Leader>> done = new CompletableFuture<>();
+
+  private final Set<Integer> groups;
+
+  // Guarded by this.
+  private final SortedMap<Integer, Leader> leaders = new TreeMap<>();
+  private int awaited;
+
+  LeaderAnswers(Set<Integer> groups, int nodes) {
+    this.groups = groups;
+    this.awaited = nodes;
+  }
+
+  void add(int node, Optional<HoldReply> answer) {
+    merge(node, answer.orElse(HoldReply.getDefaultInstance())).ifPresent(done::complete);
+  }
+
+  private synchronized Optional<SortedMap<Integer, Leader>> merge(int node, HoldReply reply) {
+    for (LogEnd end : reply.getLeadsList()) {
+      if (groups.contains(end.getGroup())) {
+        leaders.merge(
+            end.getGroup(),
+            new Leader(node, end),
+            (known, other) -> other.end().getTerm() > known.end().getTerm() ? other : known);
+      }
+    }
+    awaited--;
+    return awaited == 0 || leaders.size() == groups.size()
+        ? Optional.of(new TreeMap<>(leaders))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,102 @@
+package dev.flotilla.control.source;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
+import dev.flotilla.proto.source.v1.CheckpointId;
+import dev.flotilla.proto.source.v1.FileRange;
+import dev.flotilla.proto.source.v1.OpenedCheckpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.function.Function;
+
+/** A checkpoint on a node, which is told regularly that it is still wanted. */
+final class GrpcCheckpoint implements SourceCheckpoint {
+  private static final Duration KEEP_EVERY = Duration.ofSeconds(10);
+  private static final Duration READ = Duration.ofSeconds(30);
+  private static final Duration NOTICE = Duration.ofSeconds(3);
+  private static final int READ_BYTES = 1 << 20;
+
+  private final SourceNodes nodes;
+  private final String address;
+  private final OpenedCheckpoint description;
+  private final Duration patience;
+  private final Renewal renewal;
+
+  GrpcCheckpoint(
+      SourceNodes nodes, String address, OpenedCheckpoint description, Duration patience) {
+    this.nodes = nodes;
+    this.address = address;
+    this.description = description;
+    this.patience = patience;
+    this.renewal = new Renewal(KEEP_EVERY, () -> tell(node -> node.keepCheckpoint(id())));
+  }
+
+  private CheckpointId id() {
+    return CheckpointId.newBuilder().setId(description.getId()).build();
+  }
+
+  private void tell(Function<BackupSourceBlockingStub, CheckpointId> notice)
+      throws SourceException {
+    SourceRetries.run(purpose(), Duration.ZERO, _ -> notice.apply(nodes.stub(address, NOTICE)));
+  }
+
+  private <T> T call(Function<BackupSourceBlockingStub, T> call) throws SourceException {
+    return SourceRetries.run(purpose(), patience, _ -> call.apply(nodes.stub(address, READ)));
+  }
+
+  private String purpose() {
+    return "read the checkpoint of group " + description.getGroup() + " at " + address;
+  }
+
+  @Override
+  public OpenedCheckpoint description() {
+    return description;
+  }
+
+  @Override
+  public ByteString sha256(Part part) throws SourceException {
+    return call(node -> node.digestCheckpoint(range(part, 0, part.length()))).getSha256();
+  }
+
+  private FileRange range(Part part, int from, int length) {
+    return FileRange.newBuilder()
+        .setCheckpoint(description.getId())
+        .setName(part.file())
+        .setOffset(part.offset() + from)
+        .setLength(length)
+        .build();
+  }
+
+  @Override
+  public InputStream read(Part part) {
+    return new InputStream() {
+      private InputStream chunk = InputStream.nullInputStream();
+      private int fetched;
+
+      @Override
+      public int read() throws IOException {
+        return chunk().read();
+      }
+
+      @Override
+      public int read(byte[] into, int offset, int length) throws IOException {
+        return chunk().read(into, offset, length);
+      }
+
+      private InputStream chunk() throws IOException {
+        if (chunk.available() == 0 && fetched < part.length()) {
+          FileRange range = range(part, fetched, Math.min(READ_BYTES, part.length() - fetched));
+          chunk = call(node -> node.readCheckpoint(range)).getData().newInput();
+          fetched += range.getLength();
+        }
+        return chunk;
+      }
+    };
+  }
+
+  @Override
+  public void close() {
+    renewal.end(() -> tell(node -> node.closeCheckpoint(id())));
+  }
+}

@@ -1,0 +1,204 @@
+package dev.flotilla.control.source;
+
+import static dev.flotilla.control.source.SourceRetries.unavailable;
+
+import dev.flotilla.control.source.NodeSurvey.Located;
+import dev.flotilla.control.source.SourceException.Reason;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.LogPage;
+import dev.flotilla.proto.source.v1.OpenCheckpointRequest;
+import dev.flotilla.proto.source.v1.OpenedCheckpoint;
+import dev.flotilla.proto.source.v1.ReadLogRequest;
+import dev.flotilla.proto.source.v1.ReadRecordRequest;
+import dev.flotilla.proto.source.v1.RecordReply;
+import dev.flotilla.proto.source.v1.TakeCutRequest;
+import dev.flotilla.proto.source.v1.UpdateRecordRequest;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A cluster over gRPC. It finds nodes that were added later, and connects on first use. */
+public final class GrpcClusterSource implements ClusterSource {
+  private static final Duration PATIENCE = Duration.ofSeconds(15);
+  private static final Duration CALL = Duration.ofSeconds(10);
+
+  /** A checkpoint waits for a flush of the state. */
+  private static final Duration CHECKPOINT = Duration.ofMinutes(1);
+
+  /** A follower learns of a commit with the next heartbeat, so it is asked more than once. */
+  private static final int ATTEMPTS_AT_FIRST_CHOICE = 6;
+
+  private final SourceNodes nodes;
+  private final Duration patience;
+
+  /**
+   * @param seeds gRPC addresses of some of the nodes
+   * @param network with the caller's certificate, if the cluster has TLS; the caller closes it
+   */
+  public GrpcClusterSource(String clusterId, Collection<String> seeds, Network network) {
+    this(clusterId, seeds, network, PATIENCE);
+  }
+
+  /**
+   * @param patience for how long a call is repeated
+   */
+  public GrpcClusterSource(
+      String clusterId, Collection<String> seeds, Network network, Duration patience) {
+    this.nodes = new SourceNodes(clusterId, seeds, network);
+    this.patience = patience;
+  }
+
+  @Override
+  public ClusterLayout layout() throws SourceException {
+    return SourceRetries.run("reach the cluster", patience, nodes::survey).layout();
+  }
+
+  @Override
+  public RecordReply record() throws SourceException {
+    return atMeta(
+        "read the record of backups",
+        patience,
+        node -> node.readRecord(ReadRecordRequest.getDefaultInstance()));
+  }
+
+  @Override
+  public WriterLease acquire(String target, String name, Duration ttl) throws SourceException {
+    UpdateRecordRequest identity =
+        UpdateRecordRequest.newBuilder()
+            .setTarget(target)
+            .setName(name)
+            .setToken(new SecureRandom().nextLong(1, Long.MAX_VALUE))
+            .setTtlMillis(Math.toIntExact(ttl.toMillis()))
+            .build();
+    return new GrpcWriterLease(
+        (request, time) -> atMeta("write a backup", time, node -> node.updateRecord(request)),
+        identity,
+        patience);
+  }
+
+  @Override
+  public Cut cut() throws SourceException {
+    return atMeta(
+        "take a consistent cut",
+        patience,
+        node -> node.takeCut(TakeCutRequest.getDefaultInstance()));
+  }
+
+  private <T> T atMeta(String purpose, Duration time, Function<BackupSourceBlockingStub, T> call)
+      throws SourceException {
+    return SourceRetries.run(
+        purpose,
+        time,
+        attempt -> {
+          Located leader =
+              nodes.known(attempt).metaLeader().orElseThrow(() -> unavailable("meta has no leader"));
+          return call.apply(nodes.stub(leader.address(), CALL));
+        });
+  }
+
+  @Override
+  public SourceCheckpoint checkpoint(int group, int preferredNode) throws SourceException {
+    AtomicLong minIndex = new AtomicLong();
+    return SourceRetries.run(
+        "take a checkpoint of group " + group,
+        patience,
+        attempt -> {
+          List<Located> replicas = replicasOf(nodes.survey(attempt), group);
+          // Fixed by the first survey: under load a follower never has the newest commit.
+          minIndex.compareAndSet(
+              0, replicas.stream().mapToLong(r -> r.replica().getCommitIndex()).max().orElse(0));
+          List<Located> choices =
+              replicas.stream()
+                  .sorted(
+                      Comparator.comparing((Located r) -> r.node().status().getNode() != preferredNode)
+                          .thenComparing(Located::leads))
+                  .limit(attempt < ATTEMPTS_AT_FIRST_CHOICE ? 1 : replicas.size())
+                  .toList();
+          return open(
+              choices,
+              OpenCheckpointRequest.newBuilder().setGroup(group).setMinIndex(minIndex.get()).build());
+        });
+  }
+
+  private SourceCheckpoint open(List<Located> choices, OpenCheckpointRequest request) {
+    StatusRuntimeException failure = unavailable("no replica answers");
+    for (Located choice : choices) {
+      try {
+        OpenedCheckpoint opened = nodes.stub(choice.address(), CHECKPOINT).openCheckpoint(request);
+        return new GrpcCheckpoint(nodes, choice.address(), opened, patience);
+      } catch (StatusRuntimeException e) {
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+
+  @Override
+  public LogPage readLog(int group, long fromIndex, int maxBytes) throws SourceException {
+    ReadLogRequest request =
+        ReadLogRequest.newBuilder()
+            .setGroup(group)
+            .setFromIndex(fromIndex)
+            .setMaxBytes(maxBytes)
+            .build();
+    return SourceRetries.run(
+        "read the log of group " + group + " from " + fromIndex,
+        patience,
+        attempt -> {
+          NodeSurvey survey = nodes.known(attempt);
+          if (attempt == 0 && survey.replicasOf(group).isEmpty()) {
+            throw unavailable("no replica is known");
+          }
+          return page(replicasOf(survey, group), request, attempt > 0);
+        });
+  }
+
+  /**
+   * @param surveyIsNew only then is it certain that no other replica could be asked
+   */
+  private LogPage page(List<Located> replicas, ReadLogRequest request, boolean surveyIsNew) {
+    StatusRuntimeException failure = unavailable("no replica answers");
+    @Nullable StatusRuntimeException compacted = null;
+    for (Located replica : replicas) {
+      try {
+        LogPage page = nodes.stub(replica.address(), CALL).readLog(request);
+        if (!page.getFromLeader()) {
+          nodes.forget();
+        }
+        // A replica that is behind another's compaction would look like the end of the log.
+        if (compacted == null || page.getEntriesCount() > 0) {
+          return page;
+        }
+      } catch (StatusRuntimeException e) {
+        failure = e;
+        compacted = e.getStatus().getCode() == Status.Code.OUT_OF_RANGE ? e : compacted;
+      }
+    }
+    if (compacted == null) {
+      throw failure;
+    }
+    throw surveyIsNew ? compacted : unavailable(String.valueOf(compacted.getMessage()));
+  }
+
+  private static List<Located> replicasOf(NodeSurvey survey, int group) throws SourceException {
+    if (survey.lacks(group)) {
+      throw new SourceException(Reason.NO_SUCH_GROUP, "The cluster has no group " + group + ".");
+    }
+    return survey.replicasOf(group);
+  }
+
+  @Override
+  public void close() {
+    nodes.close();
+  }
+}

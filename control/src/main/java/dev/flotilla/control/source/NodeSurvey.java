@@ -1,0 +1,69 @@
+package dev.flotilla.control.source;
+
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What the nodes said about themselves at one time.
+ *
+ * @param answers at least one, and one per node
+ */
+record NodeSurvey(List<Answer> answers) {
+  private static final String META = "meta";
+
+  record Answer(String address, NodeStatus status, ClusterLayout layout) {}
+
+  record Located(Answer node, ReplicaStatus replica) {
+    boolean leads() {
+      return replica.getRole() == Role.ROLE_LEADER;
+    }
+
+    String address() {
+      return node.address();
+    }
+  }
+
+  /** The working replicas of a group: the leader first, then those that have applied most. */
+  List<Located> replicasOf(int group) {
+    return answers.stream()
+        .flatMap(node ->
+            node.status().getReplicasList().stream().map(replica -> new Located(node, replica)))
+        .filter(found -> found.replica().getGroup() == group)
+        .filter(found -> found.replica().getRole() != Role.ROLE_FAILED)
+        .sorted(
+            Comparator.comparingLong((Located found) -> found.leads() ? found.replica().getTerm() : 0)
+                .thenComparingLong(found -> found.replica().getAppliedIndex())
+                .reversed())
+        .toList();
+  }
+
+  Optional<Located> metaLeader() {
+    return answers.getFirst().layout().getGroupsList().stream()
+        .filter(group -> group.getName().equals(META))
+        .flatMap(meta -> replicasOf(meta.getId()).stream())
+        .filter(Located::leads)
+        .findFirst();
+  }
+
+  ClusterLayout layout() {
+    return metaLeader()
+        .map(leader -> leader.node().layout())
+        .orElseGet(() ->
+            answers.stream()
+                .map(Answer::layout)
+                .max(Comparator.comparingLong(ClusterLayout::getEpoch))
+                .orElseThrow());
+  }
+
+  /** Whether the leader of {@code meta} knows no such group, and no node has it. */
+  boolean lacks(int group) {
+    return metaLeader().isPresent()
+        && replicasOf(group).isEmpty()
+        && layout().getGroupsList().stream().noneMatch(known -> known.getId() == group);
+  }
+}

@@ -1,0 +1,184 @@
+package dev.flotilla.control.source;
+
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
+import dev.flotilla.proto.admin.v1.AdminGrpc;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.Program;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.proto.client.v1.ClientGrpc;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.LayoutRequest;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.source.v1.BackupSourceGrpc;
+import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The connections to a cluster's nodes, and which replicas they have. Thread-safe. */
+final class SourceNodes implements AutoCloseable {
+  private static final Duration SURVEY = Duration.ofSeconds(3);
+
+  /** After the first answer, the first survey of a call waits this long for slower nodes. */
+  private static final Duration GRACE = Duration.ofMillis(300);
+
+  private record Reply(NodeSurvey.@Nullable Answer answer, Status status) {}
+
+  private final String clusterId;
+  private final List<String> seeds;
+  private final Network network;
+  private volatile Set<String> learned = Set.of();
+  private volatile @Nullable NodeSurvey last;
+
+  // Guarded by this.
+  private final Map<String, ManagedChannel> channels = new TreeMap<>();
+  private boolean closed;
+
+  SourceNodes(String clusterId, Collection<String> seeds, Network network) {
+    this.clusterId = clusterId;
+    this.seeds = List.copyOf(seeds);
+    this.network = network;
+  }
+
+  BackupSourceBlockingStub stub(String address, Duration timeout) {
+    return BackupSourceGrpc.newBlockingStub(channel(address)).withDeadlineAfter(timeout);
+  }
+
+  /** The last survey for the first attempt of a call, and a new one for each later attempt. */
+  NodeSurvey known(int attempt) throws InterruptedException {
+    NodeSurvey known = last;
+    return known == null || attempt > 0 ? survey(attempt) : known;
+  }
+
+  void forget() {
+    last = null;
+  }
+
+  /**
+   * @throws StatusRuntimeException when no node answers
+   */
+  NodeSurvey survey(int attempt) throws InterruptedException {
+    Set<String> asked = addresses();
+    NodeSurvey survey = survey(asked, attempt);
+    if (!asked.containsAll(learned)) {
+      survey = survey(addresses(), attempt);
+    }
+    last = survey;
+    return survey;
+  }
+
+  private Set<String> addresses() {
+    Set<String> addresses = new TreeSet<>(seeds);
+    addresses.addAll(learned);
+    return addresses;
+  }
+
+  private NodeSurvey survey(Set<String> addresses, int attempt) throws InterruptedException {
+    BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
+    addresses.forEach(address -> Thread.startVirtualThread(() -> replies.add(ask(address))));
+    SortedMap<Integer, NodeSurvey.Answer> answers = new TreeMap<>();
+    List<Status> failures = new ArrayList<>();
+    long endNanos = System.nanoTime() + 3 * SURVEY.toNanos();
+    for (int i = 0; i < addresses.size(); i++) {
+      Reply reply = replies.poll(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      if (reply == null) {
+        break;
+      }
+      NodeSurvey.Answer answer = reply.answer();
+      if (answer == null) {
+        failures.add(reply.status());
+        continue;
+      }
+      if (answers.isEmpty()) {
+        endNanos = System.nanoTime() + (attempt + 1) * GRACE.toNanos();
+      }
+      answers.putIfAbsent(answer.status().getNode(), answer);
+    }
+    if (answers.isEmpty()) {
+      throw failures.stream()
+          .filter(failure -> failure.getCode() != Status.Code.UNAVAILABLE)
+          .findFirst()
+          .or(() -> failures.stream().findFirst())
+          .orElse(Status.UNAVAILABLE.withDescription("no node answers"))
+          .asRuntimeException();
+    }
+    NodeSurvey survey = new NodeSurvey(List.copyOf(answers.values()));
+    learned = addressesIn(survey.layout());
+    return survey;
+  }
+
+  private static Set<String> addressesIn(ClusterLayout layout) {
+    Set<String> addresses = new TreeSet<>();
+    layout.getGroupsList().stream()
+        .flatMap(group -> group.getMembers().getMembersList().stream())
+        .forEach(member -> addresses.add(member.getAddress()));
+    addresses.remove("");
+    return addresses;
+  }
+
+  private Reply ask(String address) {
+    try {
+      ManagedChannel channel = channel(address);
+      // Reconnects at once instead of after gRPC's exponential back-off.
+      channel.resetConnectBackoff();
+      ClusterLayout layout =
+          ClientGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(SURVEY)
+              .layout(LayoutRequest.getDefaultInstance());
+      if (!layout.getClusterId().equals(clusterId)) {
+        String other = "%s belongs to the cluster %s, not %s";
+        return new Reply(
+            null,
+            Status.FAILED_PRECONDITION.withDescription(
+                other.formatted(address, layout.getClusterId(), clusterId)));
+      }
+      StatusRequest request =
+          StatusRequest.newBuilder()
+              .setCaller(Program.newBuilder().setNewestLevel(Levels.NEWEST))
+              .build();
+      NodeStatus status =
+          AdminGrpc.newBlockingStub(channel).withDeadlineAfter(SURVEY).status(request);
+      return new Reply(new NodeSurvey.Answer(address, status, layout), Status.OK);
+    } catch (StatusRuntimeException e) {
+      Throwable cause = e.getStatus().getCause();
+      String why = cause == null ? e.getStatus().getDescription() : cause.getMessage();
+      return new Reply(null, e.getStatus().withDescription(address + ": " + why));
+    }
+  }
+
+  private synchronized ManagedChannel channel(String address) {
+    if (closed) {
+      throw Status.FAILED_PRECONDITION
+          .withDescription("the connection is closed")
+          .asRuntimeException();
+    }
+    try {
+      return channels.computeIfAbsent(
+          address,
+          _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
+    } catch (IllegalArgumentException e) {
+      throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException();
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    channels.values().forEach(ManagedChannel::shutdownNow);
+    channels.clear();
+  }
+}

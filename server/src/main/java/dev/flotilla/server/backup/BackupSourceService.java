@@ -1,0 +1,226 @@
+package dev.flotilla.server.backup;
+
+import static dev.flotilla.server.backup.GrpcAnswers.answer;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.source.v1.BackupSourceGrpc;
+import dev.flotilla.proto.source.v1.CheckpointId;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.FileBytes;
+import dev.flotilla.proto.source.v1.FileDigest;
+import dev.flotilla.proto.source.v1.FileRange;
+import dev.flotilla.proto.source.v1.LogPage;
+import dev.flotilla.proto.source.v1.OpenCheckpointRequest;
+import dev.flotilla.proto.source.v1.OpenedCheckpoint;
+import dev.flotilla.proto.source.v1.ReadLogRequest;
+import dev.flotilla.proto.source.v1.ReadRecordRequest;
+import dev.flotilla.proto.source.v1.RecordReply;
+import dev.flotilla.proto.source.v1.TakeCutRequest;
+import dev.flotilla.proto.source.v1.UpdateRecordRequest;
+import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.raft.backup.PinnedCheckpoints;
+import dev.flotilla.raft.transport.NodeServer;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+
+/** The gRPC service for the backup agent. */
+final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
+  /** Each may hold a page of the log in memory until it is sent. */
+  private static final int MAX_CALLS = 16;
+
+  private static final int MAX_AUDITED = 256;
+
+  private final NodeHandler node;
+  private final PinnedCheckpoints checkpoints;
+  private final Executor files;
+  private final Supplier<Optional<ClusterState>> state;
+  private final Supplier<Optional<MetaBackups>> meta;
+  private final Semaphore calls = new Semaphore(MAX_CALLS);
+
+  /** Connections with what they do again and again. Guarded by itself. */
+  private final SequencedSet<String> audited = new LinkedHashSet<>();
+
+  BackupSourceService(
+      NodeHandler node,
+      PinnedCheckpoints checkpoints,
+      Executor files,
+      Supplier<Optional<ClusterState>> state,
+      Supplier<Optional<MetaBackups>> meta) {
+    this.node = node;
+    this.checkpoints = checkpoints;
+    this.files = files;
+    this.state = state;
+    this.meta = meta;
+  }
+
+  @Override
+  public void takeCut(TakeCutRequest request, StreamObserver<Cut> reply) {
+    auditOnce("take cuts for a backup");
+    answer(reply, () -> meta().cut(state()));
+  }
+
+  @Override
+  public void readLog(ReadLogRequest request, StreamObserver<LogPage> reply) {
+    auditOnce("read the log for a backup");
+    limited(
+        reply,
+        () -> {
+          var _ = state();
+          // The loop must not spend its time on encoding the page.
+          return node.backup().readLog(request).thenApplyAsync(page -> page, Thread::startVirtualThread);
+        });
+  }
+
+  /** Needs no level: it leaves nothing that an earlier release would read. */
+  @Override
+  public void openCheckpoint(OpenCheckpointRequest request, StreamObserver<OpenedCheckpoint> reply) {
+    String caller = NodeServer.caller();
+    limited(
+        reply,
+        () ->
+            onFiles(() -> checkpoints.open(request))
+                .thenCompose(opening -> opening)
+                .thenApply(opened -> {
+                  node.audit(
+                      caller,
+                      "take a checkpoint of group " + opened.getGroup(),
+                      "taken at index " + opened.getIndex());
+                  return opened;
+                }));
+  }
+
+  @Override
+  public void digestCheckpoint(FileRange range, StreamObserver<FileDigest> reply) {
+    limited(
+        reply,
+        () -> onFiles(() -> FileDigest.newBuilder().setSha256(checkpoints.sha256(range)).build()));
+  }
+
+  @Override
+  public void readCheckpoint(FileRange range, StreamObserver<FileBytes> reply) {
+    limited(
+        reply, () -> onFiles(() -> FileBytes.newBuilder().setData(checkpoints.read(range)).build()));
+  }
+
+  @Override
+  public void keepCheckpoint(CheckpointId id, StreamObserver<CheckpointId> reply) {
+    answer(
+        reply,
+        () -> {
+          checkpoints.keep(id.getId());
+          return CompletableFuture.completedFuture(id);
+        });
+  }
+
+  @Override
+  public void closeCheckpoint(CheckpointId id, StreamObserver<CheckpointId> reply) {
+    limited(
+        reply,
+        () ->
+            onFiles(() -> {
+              checkpoints.close(id.getId());
+              return id;
+            }));
+  }
+
+  @Override
+  public void readRecord(ReadRecordRequest request, StreamObserver<RecordReply> reply) {
+    answer(reply, () -> meta().read());
+  }
+
+  @Override
+  public void updateRecord(UpdateRecordRequest request, StreamObserver<RecordReply> reply) {
+    String caller = NodeServer.caller();
+    answer(
+        reply,
+        () -> meta().update(request).whenComplete((_, failure) -> {
+          Status status = failure == null ? Status.OK : GrpcAnswers.statusOf(failure);
+          boolean renewed = status.isOk() && request.getStep() == UpdateRecordRequest.Step.STEP_RENEW;
+          if (!renewed && isDecision(status)) {
+            node.audit(
+                caller,
+                leaseCommand(request),
+                status.isOk() ? "done" : String.valueOf(status.getDescription()));
+          }
+        }));
+  }
+
+  private static boolean isDecision(Status status) {
+    return status.getCode() != Status.Code.UNAVAILABLE
+        && status.getCode() != Status.Code.INVALID_ARGUMENT;
+  }
+
+  private static String leaseCommand(UpdateRecordRequest request) {
+    String verb =
+        switch (request.getStep()) {
+          case STEP_ACQUIRE -> "take";
+          case STEP_RELEASE -> "release";
+          default -> "renew";
+        };
+    return verb + " the lease for backups to " + request.getTarget();
+  }
+
+  private ClusterState state() {
+    ClusterState known =
+        state.get().orElseThrow(() -> unavailable("the cluster is not initialised yet"));
+    if (known.level() < Levels.V0_3) {
+      throw Status.FAILED_PRECONDITION
+          .withDescription(
+              "backups need level %d and the cluster has %d; run flotilla upgrade finalize"
+                  .formatted(Levels.V0_3, known.level()))
+          .asRuntimeException();
+    }
+    return known;
+  }
+
+  private MetaBackups meta() {
+    var _ = state();
+    return meta.get().orElseThrow(() -> unavailable("the node is starting"));
+  }
+
+  private static RuntimeException unavailable(String why) {
+    return Status.UNAVAILABLE.withDescription(why).asRuntimeException();
+  }
+
+  private <T> CompletableFuture<T> onFiles(Callable<T> work) {
+    return CompletableFuture.supplyAsync(
+            () -> GrpcAnswers.started(() -> CompletableFuture.completedFuture(work.call())), files)
+        .thenCompose(result -> result);
+  }
+
+  /** A call counts until its work is done and its answer is sent or dropped. */
+  private <T> void limited(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
+    if (!calls.tryAcquire()) {
+      reply.onError(unavailable("the node serves " + MAX_CALLS + " calls of backups already"));
+      return;
+    }
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    CompletableFuture<T> result = GrpcAnswers.started(work);
+    answer(reply, result, () -> ended.complete(true));
+    var _ = CompletableFuture.allOf(result, ended).whenComplete((_, _) -> calls.release());
+  }
+
+  /** An agent does this every few seconds, so only the first time on a connection is recorded. */
+  private void auditOnce(String command) {
+    String caller = NodeServer.caller();
+    synchronized (audited) {
+      if (!audited.add(caller + " " + command)) {
+        return;
+      }
+      if (audited.size() > MAX_AUDITED) {
+        audited.removeFirst();
+      }
+    }
+    node.audit(caller, command, "began");
+  }
+}

@@ -1,0 +1,28 @@
+package dev.flotilla.server.backup;
+
+import dev.flotilla.proto.source.v1.CutsGrpc;
+import dev.flotilla.proto.source.v1.HoldReply;
+import dev.flotilla.proto.source.v1.HoldRequest;
+import dev.flotilla.proto.source.v1.ReleaseReply;
+import dev.flotilla.proto.source.v1.ReleaseRequest;
+import dev.flotilla.raft.BackupHandler;
+import io.grpc.stub.StreamObserver;
+
+/** Takes the steps of a cut from the leader of {@code meta}. */
+final class CutsService extends CutsGrpc.CutsImplBase {
+  private final BackupHandler node;
+
+  CutsService(BackupHandler node) {
+    this.node = node;
+  }
+
+  @Override
+  public void hold(HoldRequest request, StreamObserver<HoldReply> reply) {
+    GrpcAnswers.answer(reply, () -> node.hold(request));
+  }
+
+  @Override
+  public void release(ReleaseRequest request, StreamObserver<ReleaseReply> reply) {
+    GrpcAnswers.answer(reply, () -> node.release(request));
+  }
+}

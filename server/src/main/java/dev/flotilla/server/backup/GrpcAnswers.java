@@ -1,0 +1,61 @@
+package dev.flotilla.server.backup;
+
+import dev.flotilla.raft.BackupRefusedException;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Answers a unary call from a future, with the status codes that {@code source.proto} names. */
+final class GrpcAnswers {
+  private GrpcAnswers() {}
+
+  static <T> void answer(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
+    // With a handler, a reply to a cancelled call is dropped instead of throwing.
+    ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(() -> {});
+    var _ =
+        started(work)
+            .whenComplete((value, failure) -> {
+              if (failure == null) {
+                reply.onNext(value);
+                reply.onCompleted();
+              } else {
+                reply.onError(statusOf(failure).asRuntimeException());
+              }
+            });
+  }
+
+  static <T> CompletableFuture<T> started(Callable<CompletableFuture<T>> work) {
+    try {
+      return work.call();
+    } catch (Exception e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  static Status statusOf(Throwable failure) {
+    if (failure instanceof CompletionException && failure.getCause() != null) {
+      return statusOf(failure.getCause());
+    }
+    return switch (failure) {
+      case StatusRuntimeException given -> given.getStatus();
+      case BackupRefusedException refused ->
+          statusOf(refused.reason()).withDescription(refused.getMessage());
+      case IllegalArgumentException invalid ->
+          Status.INVALID_ARGUMENT.withDescription(invalid.getMessage());
+      default -> Status.UNAVAILABLE.withDescription(failure.getMessage());
+    };
+  }
+
+  private static Status statusOf(BackupRefusedException.Reason reason) {
+    return switch (reason) {
+      case UNAVAILABLE -> Status.UNAVAILABLE;
+      case INVALID -> Status.INVALID_ARGUMENT;
+      case COMPACTED -> Status.OUT_OF_RANGE;
+      case RELEASED -> Status.NOT_FOUND;
+    };
+  }
+}

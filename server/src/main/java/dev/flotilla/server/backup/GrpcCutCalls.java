@@ -1,0 +1,105 @@
+package dev.flotilla.server.backup;
+
+import dev.flotilla.control.backup.CutCalls;
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
+import dev.flotilla.proto.source.v1.CutsGrpc;
+import dev.flotilla.proto.source.v1.CutsGrpc.CutsStub;
+import dev.flotilla.proto.source.v1.HoldReply;
+import dev.flotilla.proto.source.v1.HoldRequest;
+import dev.flotilla.proto.source.v1.ReleaseReply;
+import dev.flotilla.proto.source.v1.ReleaseRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/** Sends the steps of a cut on connections of their own, so that they wait behind nothing. */
+final class GrpcCutCalls implements CutCalls, AutoCloseable {
+  private static final Duration HOLD = Duration.ofSeconds(2);
+
+  /** Longer than a leader waits for its quorum. */
+  private static final Duration RELEASE = Duration.ofSeconds(4);
+
+  private final Network network;
+
+  // Guarded by this.
+  private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private boolean closed;
+
+  GrpcCutCalls(Network network) {
+    this.network = network;
+  }
+
+  @Override
+  public CompletableFuture<Optional<HoldReply>> hold(
+      int node, String address, HoldRequest request) {
+    return call(address, HOLD, (stub, reply) -> stub.hold(request, reply));
+  }
+
+  @Override
+  public CompletableFuture<Optional<ReleaseReply>> release(
+      int node, String address, ReleaseRequest request) {
+    return call(address, RELEASE, (stub, reply) -> stub.release(request, reply));
+  }
+
+  private <T> CompletableFuture<Optional<T>> call(
+      String address, Duration timeout, BiConsumer<CutsStub, StreamObserver<T>> method) {
+    Optional<ManagedChannel> channel = channel(address);
+    if (channel.isEmpty()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
+    // Reconnects at once instead of after gRPC's exponential back-off.
+    channel.get().resetConnectBackoff();
+    method.accept(
+        CutsGrpc.newStub(channel.get()).withDeadlineAfter(timeout),
+        new StreamObserver<>() {
+          @Override
+          public void onNext(T value) {
+            answer.complete(Optional.of(value));
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            onCompleted();
+          }
+
+          @Override
+          public void onCompleted() {
+            answer.complete(Optional.empty());
+          }
+        });
+    return answer;
+  }
+
+  private synchronized Optional<ManagedChannel> channel(String address) {
+    if (closed || address.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        channels.computeIfAbsent(
+            address,
+            _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build()));
+  }
+
+  synchronized void retainOnly(Collection<String> addresses) {
+    for (String address : List.copyOf(channels.keySet())) {
+      if (!addresses.contains(address)) {
+        Optional.ofNullable(channels.remove(address)).ifPresent(ManagedChannel::shutdownNow);
+      }
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    retainOnly(List.of());
+  }
+}

@@ -1,0 +1,121 @@
+package dev.flotilla.server.backup;
+
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.backup.BackupRecords;
+import dev.flotilla.control.backup.BackupRecords.NotTheWriterException;
+import dev.flotilla.control.backup.CutCoordinator;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.source.v1.BackupRecord;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.RecordReply;
+import dev.flotilla.proto.source.v1.UpdateRecordRequest;
+import dev.flotilla.raft.BackupHandler;
+import io.grpc.Context;
+import io.grpc.Status;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** What a node does for backups while it leads {@code meta}: cuts, and changes of the record. */
+final class MetaBackups implements AutoCloseable {
+  /** Writers of other targets change the same key. */
+  private static final int MAX_ATTEMPTS = 5;
+
+  private final BackupHandler node;
+  private final int metaGroup;
+  private final MetaStore meta;
+  private final RouterEnvironment environment;
+  private final GrpcCutCalls calls;
+  private final CutCoordinator coordinator;
+
+  MetaBackups(
+      BackupHandler node,
+      int metaGroup,
+      MetaStore meta,
+      RouterEnvironment environment,
+      Network network) {
+    this.node = node;
+    this.metaGroup = metaGroup;
+    this.meta = meta;
+    this.environment = environment;
+    this.calls = new GrpcCutCalls(network);
+    this.coordinator = new CutCoordinator(metaGroup, calls, StateStore.in(meta), environment);
+  }
+
+  CompletableFuture<Cut> cut(ClusterState state) {
+    calls.retainOnly(state.addresses().values());
+    return leaderMillis().thenCompose(_ -> coordinator.take(state));
+  }
+
+  /** Continues outside the agent's call, whose end would cancel the streams that it has opened. */
+  private CompletableFuture<Long> leaderMillis() {
+    return node.timeOf(metaGroup)
+        .thenApplyAsync(
+            time ->
+                time.filter(BackupHandler.GroupTime::leads)
+                    .orElseThrow(() ->
+                        Status.UNAVAILABLE
+                            .withDescription("the node does not lead meta")
+                            .asRuntimeException())
+                    .millis(),
+            Context.ROOT.fixedContextExecutor(Thread::startVirtualThread));
+  }
+
+  CompletableFuture<RecordReply> read() {
+    return leaderMillis()
+        .thenCompose(millis ->
+            meta.get(BackupRecords.KEY)
+                .thenApply(stored -> reply(BackupRecords.parse(stored), millis)));
+  }
+
+  CompletableFuture<RecordReply> update(UpdateRecordRequest request) {
+    return update(request, 1);
+  }
+
+  private CompletableFuture<RecordReply> update(UpdateRecordRequest request, int attempt) {
+    return leaderMillis()
+        .thenCompose(millis ->
+            meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, millis)))
+        .thenCompose(written -> {
+          if (written.isEmpty() && attempt == MAX_ATTEMPTS) {
+            throw Status.UNAVAILABLE.withDescription("the record is busy").asRuntimeException();
+          }
+          return written
+              .map(CompletableFuture::completedFuture)
+              .orElseGet(() -> update(request, attempt + 1));
+        });
+  }
+
+  private CompletableFuture<Optional<RecordReply>> write(
+      UpdateRecordRequest request, Optional<MetaCopy.Entry> stored, long millis) {
+    BackupRecord next;
+    try {
+      next =
+          BackupRecords.update(BackupRecords.parse(stored), request, millis, environment.random());
+    } catch (NotTheWriterException e) {
+      boolean acquires = request.getStep() == UpdateRecordRequest.Step.STEP_ACQUIRE;
+      throw (acquires ? Status.ALREADY_EXISTS : Status.ABORTED)
+          .withDescription(e.getMessage())
+          .asRuntimeException();
+    }
+    return meta.commit(
+            new MetaTransaction()
+                .ifRevision(BackupRecords.KEY, stored.map(MetaCopy.Entry::revision).orElse(0L))
+                .put(BackupRecords.KEY, next.toByteString()))
+        .thenApply(
+            revision -> revision.isPresent() ? Optional.of(reply(next, millis)) : Optional.empty());
+  }
+
+  private static RecordReply reply(BackupRecord record, long millis) {
+    return RecordReply.newBuilder().setRecord(record).setMetaMillis(millis).build();
+  }
+
+  @Override
+  public void close() {
+    calls.close();
+  }
+}

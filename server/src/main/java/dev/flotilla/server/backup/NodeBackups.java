@@ -1,0 +1,93 @@
+package dev.flotilla.server.backup;
+
+import dev.flotilla.client.meta.MetaFollower;
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.backup.BackupRecords;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.net.Network;
+import dev.flotilla.raft.NodeEnvironment;
+import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.raft.backup.PinnedCheckpoints;
+import io.grpc.BindableService;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Puts a node's side of backups together. */
+public final class NodeBackups implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeBackups.class);
+
+  /** Checkpoints are released well before the node refuses writes. */
+  private static final int RESERVE_FACTOR = 2;
+
+  private static final int FILE_THREADS = 2;
+  private static final long EXPIRE_SECONDS = 2;
+
+  private final NodeHandler node;
+  private final PinnedCheckpoints checkpoints;
+  private final BackupSourceService source;
+
+  /** Its queue is bounded by the service's limit of calls. Never interrupted (H38). */
+  private final ScheduledThreadPoolExecutor files =
+      new ScheduledThreadPoolExecutor(
+          FILE_THREADS, Thread.ofPlatform().daemon().name("backup-files-", 0).factory());
+
+  private volatile Optional<MetaBackups> meta = Optional.empty();
+
+  /**
+   * @param diskReserveBytes with less free space the node refuses writes
+   */
+  public NodeBackups(
+      NodeHandler node,
+      NodeEnvironment env,
+      long diskReserveBytes,
+      Supplier<Optional<ClusterState>> state)
+      throws IOException {
+    this.node = node;
+    checkpoints =
+        new PinnedCheckpoints(node.backup(), env, RESERVE_FACTOR * diskReserveBytes, files);
+    source = new BackupSourceService(node, checkpoints, files, state, () -> meta);
+    var _ =
+        files.scheduleWithFixedDelay(this::expire, EXPIRE_SECONDS, EXPIRE_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void expire() {
+    try {
+      checkpoints.expire();
+    } catch (IOException e) {
+      LOG.warn("event=checkpoints-not-expired", e);
+    }
+  }
+
+  public BindableService source() {
+    return source;
+  }
+
+  public BindableService cuts() {
+    return new CutsService(node.backup());
+  }
+
+  /** Follows the record of backups, and serves the calls for {@code meta}, until the result is closed. */
+  public AutoCloseable connect(
+      int metaGroup, MetaStore store, RouterEnvironment environment, Network network) {
+    MetaBackups connected = new MetaBackups(node.backup(), metaGroup, store, environment, network);
+    MetaFollower follower =
+        store.follow(BackupRecords.KEY, new RecordFollower(node.backup(), metaGroup));
+    meta = Optional.of(connected);
+    return () -> {
+      meta = Optional.empty();
+      follower.close();
+      connected.close();
+    };
+  }
+
+  @Override
+  public void close() {
+    files.shutdown();
+  }
+}
