@@ -1,5 +1,6 @@
 package dev.flotilla.raft;
 
+import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.HoldReply;
 import dev.flotilla.proto.source.v1.HoldRequest;
 import dev.flotilla.proto.source.v1.LogPage;
@@ -14,7 +15,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A running node's interface for backups. Thread-safe, never blocks. Futures fail with a {@link
- * BackupRefusedException}; their continuations run on the node's threads and must not block.
+ * BackupRefusedException}, or as a state machine does; their continuations run on the node's
+ * threads and must not block.
  */
 public interface BackupHandler {
   /** No hold lasts longer, whatever the caller asks for. */
@@ -52,6 +54,13 @@ public interface BackupHandler {
    * @param forMillis after which the agent is forgotten
    */
   void keepLog(String agent, Map<Integer, Long> archived, long forMillis);
+
+  /**
+   * Sets what the node's status says about backups.
+   *
+   * @param clockGroup the group whose time the labels are
+   */
+  void showProgress(ArchiveProgress progress, int clockGroup);
 
   /** Empty when the node has no replica of the group. */
   CompletableFuture<Optional<GroupTime>> timeOf(int group);

@@ -120,8 +120,8 @@ public final class BackupRecords {
             .filter(target -> target.getValue().getWriter().getExpiresAtMillis() <= nowMillis)
             .min(Comparator.comparing(target -> target.getValue().getWriter().getExpiresAtMillis()))
             .map(Map.Entry::getKey)
-            .orElseThrow(() ->
-                new NotTheWriterException(MAX_TARGETS + " other targets are being written"));
+            .orElseThrow(
+                () -> new NotTheWriterException(MAX_TARGETS + " other targets are being written"));
   }
 
   private static void validate(UpdateRecordRequest request) {

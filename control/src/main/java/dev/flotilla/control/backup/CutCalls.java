@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The steps of a cut on one node. Every future completes in bounded time, and is empty when the node
- * did not answer.
+ * The steps of a cut on one node. Every future completes in bounded time, and is empty when the
+ * node did not answer.
  */
 public interface CutCalls {
   CompletableFuture<Optional<HoldReply>> hold(int node, String address, HoldRequest request);

@@ -112,7 +112,8 @@ public final class CutCoordinator {
       HoldRequest request = HoldRequest.newBuilder().setLimitMillis(limitMillis).build();
       LeaderAnswers answers = new LeaderAnswers(groups.keySet(), nodes.size());
       for (int node : nodes) {
-        var _ = calls.hold(node, address(node), request).thenAccept(held -> answers.add(node, held));
+        var _ =
+            calls.hold(node, address(node), request).thenAccept(held -> answers.add(node, held));
       }
       return answers.done;
     }

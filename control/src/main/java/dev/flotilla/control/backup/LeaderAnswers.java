@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Collects the answers to one round of holds. It is complete as soon as every group has a leader, so
- * that a node which is down and leads nothing delays no write.
+ * Collects the answers to one round of holds. It is complete as soon as every group has a leader,
+ * so that a node which is down and leads nothing delays no write.
  */
 final class LeaderAnswers {
   record Leader(int node, LogEnd end) {}

@@ -36,7 +36,8 @@ public interface ClusterSource extends AutoCloseable {
   Cut cut() throws SourceException;
 
   /**
-   * Takes a checkpoint that has all that was committed before this call, on a follower if possible.
+   * Takes a checkpoint, on a follower if possible. It has all that any replica which answers knows
+   * to be committed.
    *
    * @param preferredNode the node of the group's last checkpoint, whose files are largely the same;
    *     0 = none

@@ -101,7 +101,10 @@ public final class GrpcClusterSource implements ClusterSource {
         time,
         attempt -> {
           Located leader =
-              nodes.known(attempt).metaLeader().orElseThrow(() -> unavailable("meta has no leader"));
+              nodes
+                  .known(attempt)
+                  .metaLeader()
+                  .orElseThrow(() -> unavailable("meta has no leader"));
           return call.apply(nodes.stub(leader.address(), CALL));
         });
   }
@@ -120,13 +123,17 @@ public final class GrpcClusterSource implements ClusterSource {
           List<Located> choices =
               replicas.stream()
                   .sorted(
-                      Comparator.comparing((Located r) -> r.node().status().getNode() != preferredNode)
+                      Comparator.comparing(
+                              (Located r) -> r.node().status().getNode() != preferredNode)
                           .thenComparing(Located::leads))
                   .limit(attempt < ATTEMPTS_AT_FIRST_CHOICE ? 1 : replicas.size())
                   .toList();
           return open(
               choices,
-              OpenCheckpointRequest.newBuilder().setGroup(group).setMinIndex(minIndex.get()).build());
+              OpenCheckpointRequest.newBuilder()
+                  .setGroup(group)
+                  .setMinIndex(minIndex.get())
+                  .build());
         });
   }
 

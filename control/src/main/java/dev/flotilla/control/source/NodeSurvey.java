@@ -36,7 +36,8 @@ record NodeSurvey(List<Answer> answers) {
         .filter(found -> found.replica().getGroup() == group)
         .filter(found -> found.replica().getRole() != Role.ROLE_FAILED)
         .sorted(
-            Comparator.comparingLong((Located found) -> found.leads() ? found.replica().getTerm() : 0)
+            Comparator.comparingLong(
+                    (Located found) -> found.leads() ? found.replica().getTerm() : 0)
                 .thenComparingLong(found -> found.replica().getAppliedIndex())
                 .reversed())
         .toList();

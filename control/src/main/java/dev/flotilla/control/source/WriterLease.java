@@ -7,7 +7,10 @@ import dev.flotilla.proto.source.v1.RecordReply;
 /** The right to write to a target. It renews itself until it is closed. Thread-safe. */
 public interface WriterLease extends AutoCloseable {
 
-  /** The record when the lease was taken, with the generation and the last writer's progress. */
+  /**
+   * The record when the lease was taken, with the generation and what the last writer left
+   * restorable.
+   */
   BackupRecord record();
 
   /**

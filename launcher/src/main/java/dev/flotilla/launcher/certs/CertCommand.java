@@ -44,14 +44,15 @@ import picocli.CommandLine.Spec;
     footer = {
       "  flotilla cert create --cluster shop.yaml              for all nodes, the balancer, and you",
       "  flotilla cert create client/orders --cluster shop.yaml   for an application",
+      "  flotilla cert create backup --cluster shop.yaml       for the backup agent",
       "  flotilla cert list --cluster shop.yaml                holders and expiry",
       "  flotilla cert renew --cluster shop.yaml               renews all for another year",
       "  flotilla cert revoke client/orders --cluster shop.yaml"
     })
 public final class CertCommand implements Runnable {
   private static final String HOLDER =
-      "A node, as in n1; balancer; admin; or ROLE/NAME, as in admin/anna, user/anna, client/orders"
-          + " or monitor/prometheus.";
+      "A node, as in n1; balancer; admin; backup; or ROLE/NAME, as in admin/anna, user/anna,"
+          + " client/orders or monitor/prometheus.";
 
   /** The types of subject alternative names that are host names and IP addresses. */
   private static final Set<Integer> ADDRESS_TYPES =

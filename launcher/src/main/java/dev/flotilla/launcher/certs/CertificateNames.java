@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * The file name, identity and addresses for a certificate holder. The command line specifies a
- * holder as {@code n1}, {@code balancer}, {@code admin}, or {@code ROLE/NAME} as in {@code
- * user/anna}.
+ * holder as {@code n1}, {@code balancer}, {@code admin}, {@code backup}, or {@code ROLE/NAME} as in
+ * {@code user/anna}.
  *
  * @param file base name of the certificate and key files
  * @param addresses the server's host names and IP addresses, from the cluster file
@@ -26,6 +26,8 @@ import java.util.stream.Stream;
 public record CertificateNames(String file, CertificateIdentity identity, Set<String> addresses) {
   /** Added to every server certificate, so that local connections work. */
   private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
+
+  private static final Set<Role> NAMED_BY_ROLE = Set.of(Role.BALANCER, Role.ADMIN, Role.BACKUP);
 
   /** The default holders: every node, the balancer and {@code admin}. */
   public static List<CertificateNames> all(ClusterConfig config) {
@@ -57,7 +59,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
     String[] parts = name.split("/", 2);
     Role role = role(parts[0]).orElseThrow(() -> unknown(config, name));
     String holder = parts.length == 1 ? parts[0] : parts[1];
-    if (role == Role.NODE || (parts.length == 1 && role != Role.BALANCER && role != Role.ADMIN)) {
+    if (role == Role.NODE || (parts.length == 1 && !NAMED_BY_ROLE.contains(role))) {
       throw unknown(config, name);
     }
     try {
@@ -77,7 +79,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   private static CommandFailure unknown(ClusterConfig config, String name) {
     return CommandFailure.usage(
         "There is no holder " + name + ".",
-        "Name a node (%s), balancer, admin, or ROLE/NAME as in user/anna, client/shop, monitor/prometheus, balancer/b2."
+        "Name a node (%s), balancer, admin, backup, or ROLE/NAME as in user/anna, client/shop, monitor/prometheus, balancer/b2."
             .formatted(config.nodes().getFirst().name()));
   }
 

@@ -186,7 +186,8 @@ public final class PinnedCheckpoints {
                     && range.getOffset() <= file.getSizeBytes() - length);
     if (!within || range.getOffset() < 0 || length < 0 || length > maxBytes) {
       throw new BackupRefusedException(
-          Reason.INVALID, "expected at most " + maxBytes + " bytes within a file of the checkpoint");
+          Reason.INVALID,
+          "expected at most " + maxBytes + " bytes within a file of the checkpoint");
     }
     return disk.open(folder(range.getCheckpoint()) + "/" + range.getName(), Disk.OpenMode.READ);
   }

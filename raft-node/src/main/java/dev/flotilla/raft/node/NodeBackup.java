@@ -1,5 +1,6 @@
 package dev.flotilla.raft.node;
 
+import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Confirmation;
 import dev.flotilla.proto.source.v1.HoldReply;
 import dev.flotilla.proto.source.v1.HoldRequest;
@@ -107,7 +108,8 @@ final class NodeBackup implements BackupHandler {
     long from = request.getFromIndex();
     long base = replica.status().base().index();
     if (from <= base) {
-      throw refusal(Reason.COMPACTED, "has compacted the log of " + replica.name + " up to " + base);
+      throw refusal(
+          Reason.COMPACTED, "has compacted the log of " + replica.name + " up to " + base);
     }
     LogPage.Builder page =
         LogPage.newBuilder().setAppliedIndex(applied.index()).setFromLeader(replica.leads());
@@ -150,6 +152,11 @@ final class NodeBackup implements BackupHandler {
   }
 
   @Override
+  public void showProgress(ArchiveProgress progress, int clockGroup) {
+    context.retention.show(progress, clockGroup);
+  }
+
+  @Override
   public CompletableFuture<Optional<GroupTime>> timeOf(int group) {
     return onLoop(() ->
         Optional.ofNullable(replicas.get(group))
@@ -158,12 +165,13 @@ final class NodeBackup implements BackupHandler {
 
   /** Goes through the loop, which knows whether the applier has the group. */
   private <T> CompletableFuture<T> inspect(int group, Function<StateMachine, T> action) {
-    return onLoop(() -> {
-          var work = new ApplierWork.Inspect<>(working(group).group, action);
-          context.applier.submit(work);
-          return work.answer();
-        })
-        .thenCompose(answer -> answer);
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    return onLoop(
+            () -> {
+              context.applier.submit(new ApplierWork.Visit<>(working(group).group, action, answer));
+              return answer;
+            })
+        .thenCompose(_ -> answer);
   }
 
   private Replica working(int group) {

@@ -54,6 +54,7 @@ final class StatusReport {
             .setDiskUsableBytes(context.disk.usableBytes(context.nowNanos))
             .setDiskFull(context.disk.isFull(context.nowNanos))
             .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
+    context.retention.status(replicas, context.clock).ifPresent(status::setBackup);
     for (Replica replica : replicas) {
       status.addReplicas(of(replica));
     }

@@ -161,16 +161,16 @@ final class ApplyQueue {
   private void submitHashes() {
     while (!hashes.isEmpty() && hashes.firstKey() <= submittedIndex) {
       var wanted = hashes.pollFirstEntry();
-      var work =
-          new ApplierWork.Inspect<>(
+      CompletableFuture<OptionalLong> hash = new CompletableFuture<>();
+      var _ = hash.exceptionally(_ -> OptionalLong.empty()).thenAccept(wanted.getValue()::complete);
+      context.applier.submit(
+          new ApplierWork.Visit<>(
               stateMachine.group,
               machine ->
                   machine.applied().index() == wanted.getKey()
                       ? OptionalLong.of(machine.stateHash())
-                      : OptionalLong.empty());
-      var _ =
-          work.answer().exceptionally(_ -> OptionalLong.empty()).thenAccept(wanted.getValue()::complete);
-      context.applier.submit(work);
+                      : OptionalLong.empty(),
+              hash));
     }
   }
 

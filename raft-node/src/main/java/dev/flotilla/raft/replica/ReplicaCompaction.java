@@ -34,7 +34,8 @@ public final class ReplicaCompaction {
   }
 
   void failed(String reason) {
-    log.warn("{} {}: the log cannot be compacted: {}", context.options.name(), replica.name, reason);
+    log.warn(
+        "{} {}: the log cannot be compacted: {}", context.options.name(), replica.name, reason);
     policy.failed(context.nowNanos);
   }
 

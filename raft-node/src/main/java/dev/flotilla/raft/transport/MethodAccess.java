@@ -1,6 +1,7 @@
 package dev.flotilla.raft.transport;
 
 import static dev.flotilla.tls.CertificateIdentity.Role.ADMIN;
+import static dev.flotilla.tls.CertificateIdentity.Role.BACKUP;
 import static dev.flotilla.tls.CertificateIdentity.Role.BALANCER;
 import static dev.flotilla.tls.CertificateIdentity.Role.CLIENT;
 import static dev.flotilla.tls.CertificateIdentity.Role.MONITOR;
@@ -15,6 +16,8 @@ import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.restore.v1.RestoreGrpc;
+import dev.flotilla.proto.source.v1.BackupSourceGrpc;
+import dev.flotilla.proto.source.v1.CutsGrpc;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
 import io.grpc.Attributes;
@@ -50,8 +53,9 @@ final class MethodAccess implements ServerInterceptor {
           row(ControlGrpc.getExchangeMethod(), NODE),
           row(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
           row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR),
+          row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           // The driver asks for the status and moves replicas.
-          row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR),
+          row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           row(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
           row(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
@@ -61,6 +65,18 @@ final class MethodAccess implements ServerInterceptor {
           row(RestoreGrpc.getFoundMethod(), BALANCER, ADMIN),
           row(RestoreGrpc.getDiscardMethod(), BALANCER, ADMIN),
           row(RestoreGrpc.getListSeedsMethod(), BALANCER, ADMIN),
+          row(CutsGrpc.getHoldMethod(), NODE),
+          row(CutsGrpc.getReleaseMethod(), NODE),
+          row(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
+          row(BackupSourceGrpc.getReadLogMethod(), BACKUP, ADMIN),
+          row(BackupSourceGrpc.getReadRecordMethod(), BACKUP, ADMIN),
+          row(BackupSourceGrpc.getUpdateRecordMethod(), BACKUP, ADMIN),
+          // A balancer streams a checkpoint for etcd's snapshot call.
+          row(BackupSourceGrpc.getOpenCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          row(BackupSourceGrpc.getDigestCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          row(BackupSourceGrpc.getReadCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          row(BackupSourceGrpc.getKeepCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          row(BackupSourceGrpc.getCloseCheckpointMethod(), BACKUP, ADMIN, BALANCER),
           // On Kubernetes operators call from a balancer's pod.
           row(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 

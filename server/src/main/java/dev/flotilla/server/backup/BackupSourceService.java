@@ -22,7 +22,6 @@ import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.backup.PinnedCheckpoints;
 import dev.flotilla.raft.transport.NodeServer;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -77,13 +76,16 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
         () -> {
           var _ = state();
           // The loop must not spend its time on encoding the page.
-          return node.backup().readLog(request).thenApplyAsync(page -> page, Thread::startVirtualThread);
+          return node.backup()
+              .readLog(request)
+              .thenApplyAsync(page -> page, Thread::startVirtualThread);
         });
   }
 
   /** Needs no level: it leaves nothing that an earlier release would read. */
   @Override
-  public void openCheckpoint(OpenCheckpointRequest request, StreamObserver<OpenedCheckpoint> reply) {
+  public void openCheckpoint(
+      OpenCheckpointRequest request, StreamObserver<OpenedCheckpoint> reply) {
     String caller = NodeServer.caller();
     limited(
         reply,
@@ -109,7 +111,8 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   @Override
   public void readCheckpoint(FileRange range, StreamObserver<FileBytes> reply) {
     limited(
-        reply, () -> onFiles(() -> FileBytes.newBuilder().setData(checkpoints.read(range)).build()));
+        reply,
+        () -> onFiles(() -> FileBytes.newBuilder().setData(checkpoints.read(range)).build()));
   }
 
   @Override
@@ -143,16 +146,20 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     String caller = NodeServer.caller();
     answer(
         reply,
-        () -> meta().update(request).whenComplete((_, failure) -> {
-          Status status = failure == null ? Status.OK : GrpcAnswers.statusOf(failure);
-          boolean renewed = status.isOk() && request.getStep() == UpdateRecordRequest.Step.STEP_RENEW;
-          if (!renewed && isDecision(status)) {
-            node.audit(
-                caller,
-                leaseCommand(request),
-                status.isOk() ? "done" : String.valueOf(status.getDescription()));
-          }
-        }));
+        () ->
+            meta()
+                .update(request)
+                .whenComplete((_, failure) -> {
+                  Status status = failure == null ? Status.OK : GrpcAnswers.statusOf(failure);
+                  boolean renewed =
+                      status.isOk() && request.getStep() == UpdateRecordRequest.Step.STEP_RENEW;
+                  if (!renewed && isDecision(status)) {
+                    node.audit(
+                        caller,
+                        leaseCommand(request),
+                        status.isOk() ? "done" : String.valueOf(status.getDescription()));
+                  }
+                }));
   }
 
   private static boolean isDecision(Status status) {

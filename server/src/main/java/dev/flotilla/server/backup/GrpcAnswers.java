@@ -14,18 +14,25 @@ final class GrpcAnswers {
   private GrpcAnswers() {}
 
   static <T> void answer(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
+    answer(reply, started(work), () -> {});
+  }
+
+  /**
+   * @param ended runs when the answer is sent, or the call is cancelled
+   */
+  static <T> void answer(StreamObserver<T> reply, CompletableFuture<T> result, Runnable ended) {
     // With a handler, a reply to a cancelled call is dropped instead of throwing.
-    ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(() -> {});
+    ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(ended);
+    ((ServerCallStreamObserver<T>) reply).setOnCloseHandler(ended);
     var _ =
-        started(work)
-            .whenComplete((value, failure) -> {
-              if (failure == null) {
-                reply.onNext(value);
-                reply.onCompleted();
-              } else {
-                reply.onError(statusOf(failure).asRuntimeException());
-              }
-            });
+        result.whenComplete((value, failure) -> {
+          if (failure == null) {
+            reply.onNext(value);
+            reply.onCompleted();
+          } else {
+            reply.onError(statusOf(failure).asRuntimeException());
+          }
+        });
   }
 
   static <T> CompletableFuture<T> started(Callable<CompletableFuture<T>> work) {

@@ -53,7 +53,8 @@ public final class NodeBackups implements AutoCloseable {
         new PinnedCheckpoints(node.backup(), env, RESERVE_FACTOR * diskReserveBytes, files);
     source = new BackupSourceService(node, checkpoints, files, state, () -> meta);
     var _ =
-        files.scheduleWithFixedDelay(this::expire, EXPIRE_SECONDS, EXPIRE_SECONDS, TimeUnit.SECONDS);
+        files.scheduleWithFixedDelay(
+            this::expire, EXPIRE_SECONDS, EXPIRE_SECONDS, TimeUnit.SECONDS);
   }
 
   private void expire() {
@@ -72,7 +73,10 @@ public final class NodeBackups implements AutoCloseable {
     return new CutsService(node.backup());
   }
 
-  /** Follows the record of backups, and serves the calls for {@code meta}, until the result is closed. */
+  /**
+   * Follows the record of backups, and serves the calls for {@code meta}, until the result is
+   * closed.
+   */
   public AutoCloseable connect(
       int metaGroup, MetaStore store, RouterEnvironment environment, Network network) {
     MetaBackups connected = new MetaBackups(node.backup(), metaGroup, store, environment, network);

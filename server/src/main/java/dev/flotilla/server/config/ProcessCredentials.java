@@ -14,6 +14,9 @@ public final class ProcessCredentials {
 
   public static final String BALANCER = "balancer";
 
+  /** The certificate of the backup agent. */
+  public static final String BACKUP = "backup";
+
   static {
     // Disable session tickets: a resumed session skips the certificate check, so a revoked client
     // could reconnect. The JDK reads these properties once, before the first connection.

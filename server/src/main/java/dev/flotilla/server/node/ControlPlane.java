@@ -28,6 +28,7 @@ import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.raft.RaftNode;
+import dev.flotilla.server.backup.NodeBackups;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.layout.FileLayout;
@@ -69,6 +70,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final Executor serial;
   private final RouterEnvironment environment;
   private final Router router;
+  private final MetaStore meta;
   private final StateStore store;
   private final NodeCalls nodes;
   private final NodeAgent agent;
@@ -106,7 +108,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     GrpcConnections connections =
         resources.add(connections(NodeClient.Options.of(file.clusterId())));
     router = router(connections);
-    MetaStore meta = MetaStore.of(router.groups(), router, environment).orElseThrow();
+    meta = MetaStore.of(router.groups(), router, environment).orElseThrow();
     store = StateStore.in(meta);
     nodes = new AdminNodeCalls(resources.add(new GrpcClusterAdmin(network)));
     serial = serialThread(self.name());
@@ -196,6 +198,11 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       addresses = state.addresses();
       node.setRegisteredAddresses(addresses);
     }
+  }
+
+  /** Gives the node's backups their connection to {@code meta}. */
+  void serve(NodeBackups backups) {
+    resources.add(backups.connect(metaId(), meta, environment, network));
   }
 
   /** Completes when the node must stop. */

@@ -23,6 +23,7 @@ import dev.flotilla.raft.transport.NodeServer;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.server.Version;
+import dev.flotilla.server.backup.NodeBackups;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.config.Tuning;
@@ -59,6 +60,7 @@ public final class NodeInstance {
   private final RaftNode node;
   private final RestoreService restore;
   private final NodeHealthSource health;
+  private final NodeBackups backups;
   private final NodeServer server;
   private final NodeHttp http;
   private final LayoutFollower layout;
@@ -121,6 +123,8 @@ public final class NodeInstance {
                   folder.level(),
                   seed -> groups.of(seed, layout.current())));
       health = cleanup.add(new NodeHealthSource(self, layout, node.metrics(), network));
+      long reserveBytes = config.tuning().limits().diskReserveBytes();
+      backups = cleanup.add(new NodeBackups(node.handler(), env, reserveBytes, layout::state));
       server =
           cleanup.add(
               NodeServer.start(
@@ -132,6 +136,8 @@ public final class NodeInstance {
                   config.adminFromAnywhere(),
                   new MetaRules(layout.current().config().meta().id(), layout::state),
                   health,
+                  backups.source(),
+                  backups.cuts(),
                   restore));
       SecurityMeters security = new SecurityMeters(config, credentials);
       MoveMeters moves = new MoveMeters();
@@ -163,6 +169,7 @@ public final class NodeInstance {
                   network,
                   faults == null ? UnaryOperator.identity() : faults.moves()::wrap,
                   moves));
+      control.serve(backups);
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, replicas));
       cleanup.forget();
@@ -249,6 +256,7 @@ public final class NodeInstance {
     restore.close();
     node.shutdown(timeoutMillis);
     server.close();
+    backups.close();
     if (credentials != null) {
       credentials.close();
     }

@@ -90,6 +90,10 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
         "pid", ProcessHandle.current().pid(),
         "groups", status.getReplicasList().stream().map(ReplicaStatus::getGroupName).toList(),
         "walBytes", status.getWalBytes(),
+        "restorableAge",
+            status.getBackup().hasRestorableAgeMillis()
+                ? status.getBackup().getRestorableAgeMillis()
+                : null,
         "fsyncs", status.getFsyncs());
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -24,7 +25,32 @@ final class StatusMeters {
     page.gauge("wal_size_bytes", "The log's size on disk.", status.getWalBytes());
     page.counter("wal_fsyncs", "Fsyncs of the log.", status.getFsyncs());
     status.getReplicasList().forEach(of -> replica(page.with("group", of.getGroupName()), of));
+    if (status.hasBackup()) {
+      backup(page, status.getBackup());
+    }
     return page.text();
+  }
+
+  private static void backup(MetricsPage page, BackupStatus of) {
+    if (of.hasRestorableAgeMillis()) {
+      page.gauge(
+          "backup_restorable_age_seconds",
+          "Age of the newest point that a backup target can restore.",
+          of.getRestorableAgeMillis() / 1e3);
+    }
+    if (of.hasBackupAgeMillis()) {
+      page.gauge(
+          "backup_age_seconds",
+          "Age of the newest complete backup.",
+          of.getBackupAgeMillis() / 1e3);
+    }
+    page.gauge(
+        "backup_continuous", "Whether backup run should be archiving the log.", of.getContinuous());
+    page.gauge("backup_gaps", "Gaps in the archived log since its agent started.", of.getGaps());
+    page.gauge(
+        "backup_spooled_bytes",
+        "Archived log that waits on its agent's disk for the target.",
+        of.getSpooledBytes());
   }
 
   private static void replica(MetricsPage page, ReplicaStatus of) {

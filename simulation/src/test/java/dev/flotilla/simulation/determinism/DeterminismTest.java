@@ -74,6 +74,11 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbReclaimer", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbResources", "keeps real files");
     OUTSIDE.put("dev/flotilla/client/meta/MetaConnection", "opens real connections");
+    for (String client :
+        List.of(
+            "SourceNodes", "SourceRetries", "Renewal", "GrpcWriterLease", "GrpcClusterSource")) {
+      OUTSIDE.put("dev/flotilla/control/source/" + client, "waits for a real cluster");
+    }
     OUTSIDE.put("dev/flotilla/control/cluster/Diagnosis", "explains a real cluster to people");
     OUTSIDE.put("dev/flotilla/simulation/SimulateCommand", "tells people how fast it goes");
   }
