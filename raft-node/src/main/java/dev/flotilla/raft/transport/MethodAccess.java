@@ -52,7 +52,6 @@ final class MethodAccess implements ServerInterceptor {
           row(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           row(ControlGrpc.getExchangeMethod(), NODE),
           row(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
-          row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR),
           row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           // The driver asks for the status and moves replicas.
           row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
