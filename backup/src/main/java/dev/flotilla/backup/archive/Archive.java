@@ -101,6 +101,16 @@ public final class Archive {
     return new PointChoice(store).choose(among, goal);
   }
 
+  /**
+   * The point at the end of these segments.
+   *
+   * @param log the first of {@link Generation#logAfter}
+   */
+  public RestorePoint endOf(Generation generation, BackupManifest backup, List<StoredSegment> log)
+      throws ArchiveException {
+    return new PointChoice(store).endOf(generation, backup, List.copyOf(log));
+  }
+
   /** Every cut that can be restored, oldest first. This reads the whole log. */
   public List<ArchivedCut> cuts(Generation generation) throws ArchiveException {
     SortedMap<Long, ArchivedCut> cuts = new TreeMap<>();

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +42,19 @@ public record Generation(
     return objects.stream().mapToLong(Target.Listed::size).sum();
   }
 
+  /** The ids of all backups, also of those whose manifest is missing or damaged. */
+  public SortedSet<String> backupIds() {
+    return GenerationReader.backupIds(name, inventory, objects);
+  }
+
+  /** The last round of a chain that the inventory knows; 0 = none. */
+  public long recordedSequence(String chain) {
+    return inventory.getChainsList().stream()
+        .filter(extent -> extent.getChain().equals(chain))
+        .mapToLong(ChainExtent::getLastSequence)
+        .sum();
+  }
+
   public LogChainListing chain(String chain) {
     return chains.getOrDefault(chain, LogChainListing.EMPTY);
   }
@@ -56,11 +70,7 @@ public record Generation(
       return Optional.empty();
     }
     LogChainListing chain = chain(backup.getChain());
-    long recorded =
-        inventory.getChainsList().stream()
-            .filter(extent -> extent.getChain().equals(backup.getChain()))
-            .mapToLong(ChainExtent::getLastSequence)
-            .sum();
+    long recorded = recordedSequence(backup.getChain());
     long absent = chain.firstAbsent(backup.getNextSequence());
     return absent > Math.max(recorded, chain.lastSequence())
         ? Optional.empty()

@@ -4,6 +4,7 @@ import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.format.SegmentName;
+import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.ArchivedFile;
 import dev.flotilla.proto.archive.v1.BackupManifest;
@@ -34,17 +35,13 @@ final class GenerationReader {
       note(e, problems);
     }
     List<Target.Listed> objects = store.list(name + "/");
-    if (objects.isEmpty()) {
+    // The inventory is the first object, and a writer may be killed while it writes it.
+    if (objects.stream().allMatch(object -> object.name().endsWith(FolderTarget.UNFINISHED))) {
       problems.clear();
     }
     String folder = ObjectNames.backups(name);
-    SortedSet<String> ids = new TreeSet<>(inventory.getBackupsList());
-    objects.stream()
-        .filter(object -> object.name().startsWith(folder))
-        .forEach(object -> ids.add(object.name().substring(folder.length())));
-    ids.removeIf(id -> !ObjectNames.BACKUP_ID.matcher(id).matches());
     List<BackupManifest> backups = new ArrayList<>();
-    for (String id : ids) {
+    for (String id : backupIds(name, inventory, objects)) {
       try {
         backups.add(checked(folder + id, store.get(folder + id, BackupManifest.parser())));
       } catch (ArchiveException e) {
@@ -52,6 +49,17 @@ final class GenerationReader {
       }
     }
     return new Generation(name, inventory, backups, chains(objects), objects, problems);
+  }
+
+  static SortedSet<String> backupIds(
+      String name, Inventory inventory, List<Target.Listed> objects) {
+    String folder = ObjectNames.backups(name);
+    SortedSet<String> ids = new TreeSet<>(inventory.getBackupsList());
+    objects.stream()
+        .filter(object -> object.name().startsWith(folder))
+        .forEach(object -> ids.add(object.name().substring(folder.length())));
+    ids.removeIf(id -> !ObjectNames.BACKUP_ID.matcher(id).matches());
+    return ids;
   }
 
   static SortedMap<String, LogChainListing> chains(List<Target.Listed> objects) {

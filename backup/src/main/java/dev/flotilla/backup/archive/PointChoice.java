@@ -38,10 +38,12 @@ final class PointChoice {
           }
           case RestoreGoal.End() -> end(newest(generations));
         };
-    SegmentReader.checkLevel(
-        ObjectNames.backups(point.generation()) + point.backup().getId(),
-        point.backup().getLevel());
+    checkLevel(point.generation(), point.backup());
     return point;
+  }
+
+  private static void checkLevel(String generation, BackupManifest backup) throws ArchiveException {
+    SegmentReader.checkLevel(ObjectNames.backups(generation) + backup.getId(), backup.getLevel());
   }
 
   private RestorePoint backup(List<Generation> generations, String id) throws ArchiveException {
@@ -100,12 +102,21 @@ final class PointChoice {
 
   private RestorePoint end(Generation generation) throws ArchiveException {
     BackupManifest backup = furthest(generation);
-    List<StoredSegment> log = generation.logAfter(backup);
+    return endOf(generation, backup, generation.logAfter(backup));
+  }
+
+  RestorePoint endOf(Generation generation, BackupManifest backup, List<StoredSegment> log)
+      throws ArchiveException {
+    checkLevel(generation.name(), backup);
     if (log.isEmpty()) {
       return new RestorePoint(generation.name(), backup, backup.getCut(), true, log);
     }
     LogSegment last = SegmentReader.read(store, log.getLast().name());
-    ArchivedCut.Builder end = ArchivedCut.newBuilder().setMillis(generation.newestMillis());
+    long label =
+        log.stream()
+            .mapToLong(it -> it.name().lastCutMillis())
+            .reduce(backup.getCut().getMillis(), Math::max);
+    ArchivedCut.Builder end = ArchivedCut.newBuilder().setMillis(label);
     for (CutPosition atBackup : backup.getCut().getPositionsList()) {
       // A log that is catching up may not have reached the backup's cut.
       last.getEndsList().stream()
@@ -136,9 +147,19 @@ final class PointChoice {
             .filter(it -> !it.cluster().equals(newest.cluster()) || it.newestMillis() >= began)
             .toList(),
         "recent backups");
+    BackupManifest furthest = furthest(newest);
     List<ArchiveException> problems = new ArrayList<>();
-    generations.forEach(generation -> problems.addAll(generation.problems()));
-    newest.missingAfter(furthest(newest)).ifPresent(problems::add);
+    for (Generation generation : generations) {
+      boolean laterBackup =
+          !generation.backupIds().tailSet(furthest.getId() + "+").stream()
+              .allMatch(id -> generation.backups().stream().anyMatch(it -> it.getId().equals(id)));
+      boolean noInventory =
+          generation.equals(newest) && generation.inventory().getLease().isEmpty();
+      if (laterBackup || noInventory) {
+        problems.addAll(generation.problems());
+      }
+    }
+    newest.missingAfter(furthest).ifPresent(problems::add);
     if (!problems.isEmpty()) {
       throw new ArchiveException(
           problems.getFirst().reason(),

@@ -28,6 +28,11 @@ public final class ObjectNames {
     return ID.format(Instant.ofEpochMilli(millis));
   }
 
+  /** The time in a backup's id or a chain's name. */
+  public static long millisOf(String id) {
+    return Instant.from(ID.parse(id)).toEpochMilli();
+  }
+
   public static String inventory(String generation) {
     return generation + "/inventory";
   }

@@ -1,5 +1,7 @@
 package dev.flotilla.backup.format;
 
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -23,6 +25,18 @@ public record SegmentName(
       Pattern.compile(
           "(%s)/log/(%s)/([0-9]{12})-([0-9]{12})(?:-([0-9]{1,18})-([0-9]{1,18}))?"
               .formatted(ObjectNames.GENERATION, ObjectNames.BACKUP_ID));
+
+  /** The name of a segment with these cuts. */
+  public static SegmentName of(
+      String generation, String chain, long first, long last, List<ArchivedCut> cuts) {
+    return new SegmentName(
+        generation,
+        chain,
+        first,
+        last,
+        cuts.isEmpty() ? 0 : cuts.getFirst().getMillis(),
+        cuts.isEmpty() ? 0 : cuts.getLast().getMillis());
+  }
 
   /** Empty when the object is no segment. */
   public static Optional<SegmentName> parse(String object) {

@@ -1,0 +1,30 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.archive.v1.ObjectReference;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** What a backup's manifest refers to. */
+public final class ManifestObjects {
+  private ManifestObjects() {}
+
+  public static List<ObjectReference> fileParts(BackupManifest backup) {
+    return backup.getGroupsList().stream()
+        .flatMap(group -> group.getFilesList().stream())
+        .flatMap(file -> file.getPartsList().stream())
+        .toList();
+  }
+
+  public static List<ObjectReference> objects(BackupManifest backup) {
+    return Stream.concat(
+            fileParts(backup).stream(),
+            backup.getGroupsList().stream().flatMap(group -> group.getLogList().stream()))
+        .toList();
+  }
+
+  /** The backup's size, the objects that it shares with others included. */
+  public static long bytes(BackupManifest backup) {
+    return objects(backup).stream().mapToLong(ObjectReference::getSize).sum();
+  }
+}

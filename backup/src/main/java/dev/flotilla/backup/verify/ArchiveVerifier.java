@@ -1,0 +1,209 @@
+package dev.flotilla.backup.verify;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.ManifestObjects;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.archive.StoredSegment;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.archive.v1.ObjectReference;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads every object that a restore may need, and follows each group's log from each checkpoint to
+ * the archive's end. It goes on after damage, so that one run names all of it.
+ */
+public final class ArchiveVerifier {
+  /** A further check of a point whose objects are intact, such as replaying it. */
+  public interface PointCheck {
+    /** Returns what is wrong with the point's content. */
+    List<String> check(RestorePoint point) throws IOException;
+  }
+
+  /**
+   * @param problems each names its object
+   * @param affected ids of the backups that cannot be restored, or not with all of their log
+   */
+  public record Findings(
+      int backups, long bytes, List<String> problems, SortedSet<String> affected) {}
+
+  private final Archive archive;
+  private final ProgressMeter progress;
+  private final Set<String> problems = new LinkedHashSet<>();
+  private final SortedSet<String> affected = new TreeSet<>();
+
+  private ArchiveVerifier(Archive archive, ProgressMeter progress) {
+    this.archive = archive;
+    this.progress = progress;
+  }
+
+  /**
+   * @param deep null to check only the objects and the log's continuity
+   */
+  public static Findings verify(
+      Archive archive,
+      List<Generation> generations,
+      @Nullable PointCheck deep,
+      ProgressMeter progress)
+      throws IOException {
+    try {
+      return new ArchiveVerifier(archive, progress).run(generations, deep);
+    } finally {
+      progress.end();
+    }
+  }
+
+  private Findings run(List<Generation> generations, @Nullable PointCheck deep) throws IOException {
+    long bytes = 0;
+    List<RestorePoint> intact = new ArrayList<>();
+    for (Generation generation : generations) {
+      bytes += check(generation, intact);
+    }
+    if (deep != null) {
+      for (RestorePoint point : intact) {
+        for (String problem : deep.check(point)) {
+          problems.add("backup " + point.backup().getId() + ": " + problem);
+          affected.add(point.backup().getId());
+        }
+      }
+    }
+    int backups = generations.stream().mapToInt(it -> it.backupIds().size()).sum();
+    return new Findings(backups, bytes, List.copyOf(problems), affected);
+  }
+
+  private long check(Generation generation, List<RestorePoint> intact) throws IOException {
+    generation.allProblems().forEach(this::note);
+    SortedSet<String> unreadable = generation.backupIds();
+    generation.backups().forEach(backup -> unreadable.remove(backup.getId()));
+    affected.addAll(unreadable);
+
+    Map<String, ObjectReference> parts = new LinkedHashMap<>();
+    List<RestorePoint> points = new ArrayList<>();
+    for (BackupManifest backup : generation.backups()) {
+      ManifestObjects.fileParts(backup).forEach(part -> parts.put(part.getName(), part));
+      points.add(pointOf(generation, backup));
+      if (generation.missingAfter(backup).isPresent()) {
+        affected.add(backup.getId());
+      }
+    }
+    long bytes =
+        parts.values().stream().mapToLong(ObjectReference::getSize).sum()
+            + points.stream().mapToLong(RestorePoint::logBytes).sum();
+    progress.begin("verifying", bytes);
+    Set<String> damaged = readObjects(generation, List.copyOf(parts.values()));
+    for (RestorePoint point : points) {
+      boolean filesIntact =
+          ManifestObjects.fileParts(point.backup()).stream()
+              .noneMatch(part -> damaged.contains(part.getName()));
+      boolean logIntact = followLog(generation, point);
+      if (filesIntact && logIntact) {
+        intact.add(point);
+      } else {
+        affected.add(point.backup().getId());
+      }
+    }
+    return bytes;
+  }
+
+  /** A backup with its log, as far as no later backup of the chain takes over. */
+  private RestorePoint pointOf(Generation generation, BackupManifest backup) throws IOException {
+    Optional<BackupManifest> next =
+        generation.backups().stream()
+            .filter(it ->
+                it.getChain().equals(backup.getChain()) && it.getId().compareTo(backup.getId()) > 0)
+            .findFirst();
+    List<StoredSegment> log = new ArrayList<>();
+    for (StoredSegment segment : generation.logAfter(backup)) {
+      log.add(segment);
+      if (next.isPresent() && segment.name().lastCutMillis() >= next.get().getCut().getMillis()) {
+        break;
+      }
+    }
+    while (true) {
+      try {
+        return archive.endOf(generation, backup, log);
+      } catch (ArchiveException e) {
+        noteOrThrow(e, !log.isEmpty());
+        affected.add(backup.getId());
+        log.removeLast();
+      }
+    }
+  }
+
+  private boolean followLog(Generation generation, RestorePoint point) throws IOException {
+    try {
+      archive.readLog(point, point.groups(), progress, _ -> {});
+      // A group that was removed since is still needed for the backup's own cut.
+      if (point.groups().size() < point.backup().getGroupsCount()) {
+        RestorePoint own = archive.endOf(generation, point.backup(), List.of());
+        archive.readLog(own, own.groups(), ProgressMeter.silent(), _ -> {});
+      }
+      return true;
+    } catch (ArchiveException e) {
+      noteOrThrow(e, true);
+    }
+    readObjects(
+        generation,
+        point.backup().getGroupsList().stream()
+            .flatMap(group -> group.getLogList().stream())
+            .toList());
+    for (StoredSegment segment : point.segments()) {
+      try {
+        var _ = archive.store().get(segment.name().object());
+      } catch (ArchiveException e) {
+        noteOrThrow(e, true);
+      }
+    }
+    return false;
+  }
+
+  /** Returns the names of those that are missing or damaged. */
+  private Set<String> readObjects(Generation generation, List<ObjectReference> objects)
+      throws IOException {
+    Set<String> damaged = new HashSet<>();
+    archive
+        .work()
+        .forEach(
+            objects,
+            object -> {
+              try {
+                var _ = archive.store().get(generation.name(), object);
+                return Optional.<ArchiveException>empty();
+              } catch (ArchiveException e) {
+                return Optional.of(e);
+              }
+            },
+            (object, problem) -> {
+              if (problem.isPresent()) {
+                noteOrThrow(problem.get(), true);
+                damaged.add(object.getName());
+              }
+              progress.advance(object.getSize());
+            });
+    return damaged;
+  }
+
+  private void noteOrThrow(ArchiveException problem, boolean canGoOn) throws ArchiveException {
+    if (!canGoOn || !problem.concernsOneObject()) {
+      throw problem;
+    }
+    note(problem);
+  }
+
+  private void note(ArchiveException problem) {
+    problems.add(String.valueOf(problem.getMessage()));
+  }
+}

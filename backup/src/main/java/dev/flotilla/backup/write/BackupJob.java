@@ -1,0 +1,274 @@
+package dev.flotilla.backup.write;
+
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.ManifestObjects;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.control.source.SourceCheckpoint;
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.archive.v1.GroupBackup;
+import dev.flotilla.proto.archive.v1.GroupEntries;
+import dev.flotilla.proto.archive.v1.ObjectReference;
+import dev.flotilla.proto.raft.v1.Entry;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.CutGroup;
+import dev.flotilla.proto.source.v1.LogPage;
+import dev.flotilla.proto.source.v1.OpenedCheckpoint;
+import dev.flotilla.raft.env.DiskFiles;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Takes one backup: a checkpoint of each group, a cut, the log between them, and the manifest. The
+ * nodes must keep that log, so it is copied first; the checkpoints may then take hours.
+ */
+public final class BackupJob {
+  /** The size that objects aim at. It bounds the memory, and what a changed file sends again. */
+  public static final int OBJECT_BYTES = 8 << 20;
+
+  public static final int PAGE_BYTES = 1 << 20;
+
+  private static final int ATTEMPTS = 3;
+  private static final int MAX_CUTS = 10;
+  private static final int MAX_EMPTY_PAGES = 100;
+
+  /** What a backup needs from the log archive beside it, if there is one. */
+  public interface LogArchive {
+    /** Called before the checkpoints. Until {@link #release}, the nodes must keep their logs. */
+    void hold() throws IOException;
+
+    Cut cut() throws SourceException;
+
+    void release() throws IOException;
+
+    /** Names the chain that continues this backup, if one does. */
+    void attach(BackupManifest.Builder manifest);
+
+    /** Called when the backup is complete. */
+    void completed(BackupManifest manifest) throws IOException;
+  }
+
+  /**
+   * @param bytes of all objects that the backup names
+   * @param sentBytes of those that the target did not have
+   */
+  public record Result(BackupManifest manifest, long bytes, long sentBytes) {}
+
+  private final WriterSession session;
+  private final LogArchive log;
+  private final ProgressMeter progress;
+  private final boolean readBack;
+
+  /**
+   * @param readBack whether objects that the target has are checked before the backup shares them
+   */
+  public BackupJob(
+      WriterSession session, LogArchive log, ProgressMeter progress, boolean readBack) {
+    this.session = session;
+    this.log = log;
+    this.progress = progress;
+    this.readBack = readBack;
+  }
+
+  /** A backup without a log archive, as {@code backup create} takes it. */
+  public BackupJob(WriterSession session, ProgressMeter progress, boolean readBack) {
+    this(session, new NoLogArchive(session), progress, readBack);
+  }
+
+  /** Begins again when a node restarts, compacts its log or loses a group meanwhile. */
+  public Result run() throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return attempt();
+      } catch (SourceException e) {
+        boolean passing =
+            switch (e.reason()) {
+              case CHECKPOINT_LOST, COMPACTED, NO_SUCH_GROUP -> true;
+              case UNAVAILABLE, REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
+            };
+        if (!passing || attempt == ATTEMPTS) {
+          throw e;
+        }
+      } finally {
+        progress.end();
+      }
+    }
+  }
+
+  private Result attempt() throws IOException {
+    Generation found = session.read();
+    session.completeInventory(found);
+    ObjectUpload upload = new ObjectUpload(session, found, readBack);
+    SortedMap<Integer, SourceCheckpoint> checkpoints =
+        Collections.synchronizedSortedMap(new TreeMap<>());
+    try {
+      BackupManifest.Builder manifest;
+      try {
+        manifest = capture(found, checkpoints, upload);
+        copyFiles(manifest, checkpoints, upload);
+      } catch (ArchiveException e) {
+        // A target that is full should not stay so.
+        DiskFiles.closeAfter(e, upload::undo);
+        throw e;
+      }
+      return commit(manifest.build(), upload);
+    } finally {
+      checkpoints.values().forEach(SourceCheckpoint::close);
+    }
+  }
+
+  private Result commit(BackupManifest manifest, ObjectUpload upload) throws IOException {
+    String name = ObjectNames.backups(session.generation()) + manifest.getId();
+    long sent = upload.sentBytes() + session.put(name, manifest.toByteArray());
+    session.enterBackup(manifest.getId());
+    log.completed(manifest);
+    return new Result(manifest, ManifestObjects.bytes(manifest), sent);
+  }
+
+  private BackupManifest.Builder capture(
+      Generation found, Map<Integer, SourceCheckpoint> checkpoints, ObjectUpload upload)
+      throws IOException {
+    progress.begin("taking checkpoints", 0);
+    log.hold();
+    Cut cut = checkpointsAndCut(found, checkpoints);
+    BackupManifest.Builder manifest =
+        BackupManifest.newBuilder()
+            .setId(freeId(found, cut.getLabelMillis()))
+            .setCluster(session.cluster())
+            .setLevel(session.source().layout().getLevel().getLevel())
+            .setCut(CutFormat.archived(cut));
+    progress.begin("copying the log", 0);
+    for (CutGroup group : cut.getGroupsList()) {
+      OpenedCheckpoint checkpoint =
+          Objects.requireNonNull(checkpoints.get(group.getGroup())).description();
+      manifest
+          .addGroupsBuilder()
+          .setGroup(group.getGroup())
+          .setName(group.getName())
+          .setKind(group.getKind())
+          .setNode(checkpoint.getNode())
+          .setIndex(checkpoint.getIndex())
+          .setTerm(checkpoint.getTerm())
+          .setStateHash(checkpoint.getStateHash())
+          .addAllLog(copyLog(group, checkpoint.getIndex(), upload));
+    }
+    log.attach(manifest);
+    log.release();
+    return manifest;
+  }
+
+  /** The first cut tells the groups, and ends the backup early when one has no leader. */
+  private Cut checkpointsAndCut(Generation found, Map<Integer, SourceCheckpoint> checkpoints)
+      throws IOException {
+    for (int cuts = 0; cuts < MAX_CUTS; cuts++) {
+      Cut cut = log.cut();
+      List<Integer> lacking =
+          cut.getGroupsList().stream()
+              .map(CutGroup::getGroup)
+              .filter(group -> !checkpoints.containsKey(group))
+              .toList();
+      if (lacking.isEmpty()) {
+        return cut;
+      }
+      session
+          .archive()
+          .work()
+          .forEach(
+              lacking,
+              group -> {
+                checkpoints.put(group, session.source().checkpoint(group, lastNode(found, group)));
+                return group;
+              },
+              (_, _) -> {});
+    }
+    throw new SourceException(
+        SourceException.Reason.UNAVAILABLE, "New groups appear faster than a backup can follow.");
+  }
+
+  private static int lastNode(Generation found, int group) {
+    return found.backups().reversed().stream()
+        .flatMap(backup -> backup.getGroupsList().stream())
+        .filter(earlier -> earlier.getGroup() == group)
+        .mapToInt(GroupBackup::getNode)
+        .findFirst()
+        .orElse(0);
+  }
+
+  /** The group's time stands still after a clock was ahead, so two cuts may have one label. */
+  private static String freeId(Generation found, long labelMillis) {
+    Set<String> taken = found.backupIds();
+    long millis = labelMillis;
+    while (taken.contains(ObjectNames.backupId(millis))) {
+      millis++;
+    }
+    return ObjectNames.backupId(millis);
+  }
+
+  private List<ObjectReference> copyLog(CutGroup group, long afterIndex, ObjectUpload upload)
+      throws IOException {
+    List<ObjectReference> objects = new ArrayList<>();
+    GroupEntries.Builder entries = GroupEntries.newBuilder().setGroup(group.getGroup());
+    long bytes = 0;
+    int emptyPages = 0;
+    for (long index = afterIndex; index < group.getIndex(); ) {
+      LogPage page = session.source().readLog(group.getGroup(), index + 1, PAGE_BYTES);
+      if (page.getEntriesCount() == 0 && ++emptyPages > MAX_EMPTY_PAGES) {
+        throw new SourceException(
+            SourceException.Reason.UNAVAILABLE,
+            "No replica of " + group.getName() + " that answers has the log up to the cut.");
+      }
+      for (Entry entry : page.getEntriesList()) {
+        if (index < group.getIndex()) {
+          entries.addEntries(entry);
+          index = entry.getIndex();
+          bytes += entry.getSerializedSize();
+          progress.advance(entry.getSerializedSize());
+        }
+      }
+      if (bytes >= OBJECT_BYTES || index == group.getIndex()) {
+        objects.add(upload.store(entries.build().toByteArray()));
+        entries.clearEntries();
+        bytes = 0;
+      }
+    }
+    return objects;
+  }
+
+  private void copyFiles(
+      BackupManifest.Builder manifest,
+      Map<Integer, SourceCheckpoint> checkpoints,
+      ObjectUpload upload)
+      throws IOException {
+    record Item(
+        GroupBackup.Builder group, SourceCheckpoint checkpoint, SourceCheckpoint.Part part) {}
+    List<Item> items = new ArrayList<>();
+    for (GroupBackup.Builder group : manifest.getGroupsBuilderList()) {
+      SourceCheckpoint checkpoint = Objects.requireNonNull(checkpoints.get(group.getGroup()));
+      checkpoint.parts(OBJECT_BYTES).forEach(part -> items.add(new Item(group, checkpoint, part)));
+    }
+    progress.begin(
+        "copying checkpoints", items.stream().mapToLong(item -> item.part().length()).sum());
+    session
+        .archive()
+        .work()
+        .forEach(
+            items,
+            item -> upload.store(item.checkpoint(), item.part()),
+            (item, object) -> {
+              if (item.part().offset() == 0) {
+                item.group().addFilesBuilder().setName(item.part().file());
+              }
+              item.group().getFilesBuilderList().getLast().addParts(object);
+              progress.advance(object.getSize());
+            });
+  }
+}

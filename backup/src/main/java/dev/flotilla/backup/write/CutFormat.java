@@ -1,0 +1,27 @@
+package dev.flotilla.backup.write;
+
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.archive.v1.CutPosition;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.CutGroup;
+
+/** Converts a cut of the nodes to the archive's format. */
+public final class CutFormat {
+  private CutFormat() {}
+
+  public static ArchivedCut archived(Cut cut) {
+    ArchivedCut.Builder archived = ArchivedCut.newBuilder().setMillis(cut.getLabelMillis());
+    for (CutGroup group : cut.getGroupsList()) {
+      CutPosition.Builder position =
+          archived
+              .addPositionsBuilder()
+              .setGroup(group.getGroup())
+              .setIndex(group.getIndex())
+              .setTerm(group.getTerm());
+      if (group.hasStateHash()) {
+        position.setStateHash(group.getStateHash());
+      }
+    }
+    return archived.build();
+  }
+}

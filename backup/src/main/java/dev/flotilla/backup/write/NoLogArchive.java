@@ -1,0 +1,46 @@
+package dev.flotilla.backup.write;
+
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.source.v1.ArchiveProgress;
+import dev.flotilla.proto.source.v1.Cut;
+
+/**
+ * For a backup that stands alone: the nodes keep their logs only until it has its cut's entries.
+ */
+final class NoLogArchive implements BackupJob.LogArchive {
+  private final WriterSession session;
+  private final ArchiveProgress.Builder progress = ArchiveProgress.newBuilder();
+
+  NoLogArchive(WriterSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public void hold() throws SourceException {
+    session.report(progress.clearArchived().build());
+  }
+
+  @Override
+  public Cut cut() throws SourceException {
+    return session.source().cut();
+  }
+
+  @Override
+  public void attach(BackupManifest.Builder manifest) {
+    manifest
+        .getGroupsList()
+        .forEach(group -> progress.putArchived(group.getGroup(), Long.MAX_VALUE));
+  }
+
+  @Override
+  public void release() throws SourceException {
+    session.report(progress.build());
+  }
+
+  @Override
+  public void completed(BackupManifest manifest) throws SourceException {
+    long millis = manifest.getCut().getMillis();
+    session.report(progress.setRestorableMillis(millis).setBackupMillis(millis).build());
+  }
+}
