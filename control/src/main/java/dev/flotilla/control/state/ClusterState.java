@@ -17,6 +17,7 @@ import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.level.Levels;
@@ -138,6 +139,20 @@ public final class ClusterState {
 
   public Optional<Resharding> resharding() {
     return record(StateKeys.RESHARDING, Resharding.parser());
+  }
+
+  /** The last restart that was begun and not ended, even if it has expired. */
+  public Optional<Restart> restart() {
+    return record(StateKeys.RESTART, Restart.parser()).filter(restart -> restart.getNode() != 0);
+  }
+
+  /**
+   * The restart that is under way. Its node needs no repair, and must get no leader or replica.
+   *
+   * @param nowMillis on the wall clock
+   */
+  public Optional<Restart> restart(long nowMillis) {
+    return restart().filter(restart -> nowMillis < restart.getExpiresAtMillis());
   }
 
   /** The groups that exist, with their members, by id. */

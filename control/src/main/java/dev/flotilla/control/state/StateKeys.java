@@ -8,6 +8,7 @@ public final class StateKeys {
   public static final String SLOTS = PREFIX + "slots";
   public static final String LEVEL = PREFIX + "level";
   public static final String SETTINGS = PREFIX + "settings";
+  public static final String RESTART = PREFIX + "restart";
   public static final String RESHARDING = PREFIX + "resharding";
 
   /** Hexadecimal digits. Only a restored cluster has it. */

@@ -1,0 +1,164 @@
+package dev.flotilla.control.restart;
+
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.control.v1.Restart;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * One operator's access to the permit to restart a node. Each method is one attempt, blocks until
+ * {@code meta} has answered, and may be repeated. It fails with the store's exception, wrapped in a
+ * {@link java.util.concurrent.CompletionException}.
+ */
+public final class RestartPermit {
+  /** How often a holder that keeps running renews its permit. */
+  public static final Duration RENEWAL = Duration.ofSeconds(5);
+
+  /**
+   * An expired permit is taken only after it was seen unchanged for this long. So a clock that is
+   * ahead cannot take it from a holder that renews it.
+   */
+  static final long SILENCE_MILLIS = 3 * RENEWAL.toMillis();
+
+  private final StateStore store;
+  private final Supplier<ClusterView> views;
+  private final LongSupplier wallMillis;
+  private final String holder;
+  private final long token;
+  private long seenRevision;
+  private long seenSinceMillis;
+
+  /**
+   * @param views asks the nodes anew at each call
+   * @param holder the operator, as others are told
+   * @param token a random number
+   */
+  public RestartPermit(
+      StateStore store,
+      Supplier<ClusterView> views,
+      LongSupplier wallMillis,
+      String holder,
+      long token) {
+    this.store = store;
+    this.views = views;
+    this.wallMillis = wallMillis;
+    this.holder = holder;
+    this.token = token;
+  }
+
+  /** The restart that was begun and not ended, by anybody. */
+  public Optional<Restart> current() {
+    return store.read().join().restart();
+  }
+
+  /** The restart that this operator has begun, unless it was ended or taken over. */
+  public Optional<Restart> own() {
+    return current().filter(this::isOwn);
+  }
+
+  /** Why the node must not stop now; empty when it may. Reserves nothing. */
+  public List<String> check(int node, boolean allowDowntime) {
+    ClusterState state = store.read().join();
+    return state
+        .restart(wallMillis.getAsLong())
+        .map(other -> List.of(describe(other, state)))
+        .orElseGet(() -> new RestartRule(views.get()).obstacles(node, state, allowDowntime));
+  }
+
+  /**
+   * Takes the permit, if the node may stop now.
+   *
+   * @param validity after which others may take it, unless it is renewed
+   * @return why it was not taken; empty when it was
+   */
+  public List<String> take(int node, boolean allowDowntime, Duration validity) {
+    ClusterState state = store.read().join();
+    Optional<Restart> other = state.restart().filter(restart -> !isOwn(restart));
+    if (other.isPresent() && !isAbandoned(state)) {
+      return List.of(describe(other.get(), state));
+    }
+    ClusterView view = views.get();
+    List<String> obstacles = new RestartRule(view).obstacles(node, state, allowDowntime);
+    if (!obstacles.isEmpty()) {
+      return obstacles;
+    }
+    NodeStatus process =
+        view.node(node)
+            .filter(ClusterView.Node::answers)
+            .map(ClusterView.Node::status)
+            .orElse(NodeStatus.getDefaultInstance());
+    Restart restart =
+        Restart.newBuilder()
+            .setNode(node)
+            .setHolder(holder)
+            .setToken(token)
+            .setStartedAtMillis(view.atMillis())
+            .setExpiresAtMillis(wallMillis.getAsLong() + validity.toMillis())
+            .setPid(process.getPid())
+            .setUptimeMillis(process.getUptimeMillis())
+            .build();
+    StateChange change = new StateChange(state).requireNoWrites(StateKeys.SPECS);
+    return store.commit(change.put(StateKeys.RESTART, restart)).join().isPresent()
+        ? List.of()
+        : List.of("another change came between");
+  }
+
+  private boolean isAbandoned(ClusterState state) {
+    long now = wallMillis.getAsLong();
+    if (state.revisionOf(StateKeys.RESTART) != seenRevision) {
+      seenRevision = state.revisionOf(StateKeys.RESTART);
+      seenSinceMillis = now;
+    }
+    return state.restart(now).isEmpty() && now - seenSinceMillis >= SILENCE_MILLIS;
+  }
+
+  /** Extends the permit of a restart. Returns false when that restart no longer has it. */
+  public boolean renew(Restart restart, Duration validity) {
+    long expiry = wallMillis.getAsLong() + validity.toMillis();
+    return replace(restart, stored -> stored.toBuilder().setExpiresAtMillis(expiry).build());
+  }
+
+  /** Gives the permit of a restart back. Leaves that of a later restart alone. */
+  public void release(Restart restart) {
+    var _ = replace(restart, _ -> Restart.getDefaultInstance());
+  }
+
+  private boolean replace(Restart restart, Function<Restart, Restart> next) {
+    // Only a renewal of the same restart can come between, so a few attempts are enough.
+    for (int attempt = 0; attempt < 5; attempt++) {
+      ClusterState state = store.read().join();
+      Restart stored = state.restart().orElse(Restart.getDefaultInstance());
+      if (stored.getToken() != restart.getToken() || stored.getNode() != restart.getNode()) {
+        return false;
+      }
+      StateChange change = new StateChange(state).put(StateKeys.RESTART, next.apply(stored));
+      if (store.commit(change).join().isPresent()) {
+        return true;
+      }
+    }
+    throw new IllegalStateException("the permit to restart keeps changing");
+  }
+
+  private boolean isOwn(Restart restart) {
+    return restart.getToken() == token;
+  }
+
+  private String describe(Restart other, ClusterState state) {
+    var spec = state.nodes().get(other.getNode());
+    long seconds = Math.ceilDiv(other.getExpiresAtMillis() - wallMillis.getAsLong(), 1_000);
+    return "%s restarts %s (the permit %s)"
+        .formatted(
+            other.getHolder(),
+            spec == null ? "node " + other.getNode() : spec.getName(),
+            seconds > 0 ? "expires in " + seconds + " s" : "has expired");
+  }
+}
