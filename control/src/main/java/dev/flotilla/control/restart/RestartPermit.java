@@ -29,6 +29,13 @@ public final class RestartPermit {
    */
   static final long SILENCE_MILLIS = 3 * RENEWAL.toMillis();
 
+  /** Either the restart that has the permit now, or why there is none. */
+  public record Answer(Optional<Restart> restart, List<String> obstacles) {
+    static Answer no(List<String> obstacles) {
+      return new Answer(Optional.empty(), obstacles);
+    }
+  }
+
   private final StateStore store;
   private final Supplier<ClusterView> views;
   private final LongSupplier wallMillis;
@@ -60,11 +67,6 @@ public final class RestartPermit {
     return store.read().join().restart();
   }
 
-  /** The restart that this operator has begun, unless it was ended or taken over. */
-  public Optional<Restart> own() {
-    return current().filter(this::isOwn);
-  }
-
   /** Why the node must not stop now; empty when it may. Reserves nothing. */
   public List<String> check(int node, boolean allowDowntime) {
     ClusterState state = store.read().join();
@@ -78,18 +80,17 @@ public final class RestartPermit {
    * Takes the permit, if the node may stop now.
    *
    * @param validity after which others may take it, unless it is renewed
-   * @return why it was not taken; empty when it was
    */
-  public List<String> take(int node, boolean allowDowntime, Duration validity) {
+  public Answer take(int node, boolean allowDowntime, Duration validity) {
     ClusterState state = store.read().join();
     Optional<Restart> other = state.restart().filter(restart -> !isOwn(restart));
     if (other.isPresent() && !isAbandoned(state)) {
-      return List.of(describe(other.get(), state));
+      return Answer.no(List.of(describe(other.get(), state)));
     }
     ClusterView view = views.get();
     List<String> obstacles = new RestartRule(view).obstacles(node, state, allowDowntime);
     if (!obstacles.isEmpty()) {
-      return obstacles;
+      return Answer.no(obstacles);
     }
     NodeStatus process =
         view.node(node)
@@ -108,8 +109,8 @@ public final class RestartPermit {
             .build();
     StateChange change = new StateChange(state).requireNoWrites(StateKeys.SPECS);
     return store.commit(change.put(StateKeys.RESTART, restart)).join().isPresent()
-        ? List.of()
-        : List.of("another change came between");
+        ? new Answer(Optional.of(restart), List.of())
+        : Answer.no(List.of("another change came between"));
   }
 
   private boolean isAbandoned(ClusterState state) {

@@ -54,9 +54,17 @@ public final class ClusterConnection implements AutoCloseable {
    * @throws CommandFailure when the cluster uses TLS and the admin certificate is missing
    */
   public ClusterConnection(ClusterConfig config, Duration timeout, boolean stateHash) {
+    this(config, timeout, stateHash, ProcessCredentials.ADMIN);
+  }
+
+  /**
+   * @param certificate whose certificate to use with TLS, as in {@code admin} or {@code n1}
+   */
+  public ClusterConnection(
+      ClusterConfig config, Duration timeout, boolean stateHash, String certificate) {
     this.file = config;
     this.timeout = timeout;
-    this.credentials = ProcessCredentials.load(config, ProcessCredentials.ADMIN);
+    this.credentials = ProcessCredentials.load(config, certificate);
     this.network = new Network(1).with(credentials);
     this.admin = new GrpcClusterAdmin(network);
     this.monitor =

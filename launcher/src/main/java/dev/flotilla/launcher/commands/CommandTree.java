@@ -25,7 +25,7 @@ import dev.flotilla.launcher.local.ChaosCommand;
 import dev.flotilla.launcher.local.DemoCommand;
 import dev.flotilla.launcher.local.LogsCommand;
 import dev.flotilla.launcher.local.NodeCommand;
-import dev.flotilla.launcher.local.RestartCommand;
+import dev.flotilla.launcher.restart.RestartCommand;
 import dev.flotilla.launcher.local.StartCommand;
 import dev.flotilla.launcher.local.StopCommand;
 import dev.flotilla.launcher.local.UpCommand;

@@ -1,0 +1,259 @@
+package dev.flotilla.launcher.restart;
+
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+import java.util.Objects;
+import dev.flotilla.balancer.operator.LocalNodes.Action;
+import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.launcher.chaos.LocalCluster;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.control.v1.Restart;
+import dev.flotilla.server.config.Units;
+import dev.flotilla.server.json.Json;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla restart}. */
+@Command(
+    name = "restart",
+    description = {
+      "Restarts or upgrades the nodes of a cluster one after the other, under load.",
+      "A node's turn comes when each of its groups has a majority that has caught up without it,",
+      "their members are not changing, and nobody else restarts a node. Its leaderships move away",
+      "first, and it must catch up before the next node stops. No request fails.",
+      "Exit code 5 if a node's turn does not come, or it does not come back.",
+      "",
+      "To restart all nodes of flotilla up at once, use flotilla stop and flotilla start."
+    },
+    commandListHeading = "%nFor scripts that restart a node themselves:%n",
+    footer = {
+      "  flotilla restart --rolling                   the cluster of flotilla up --processes",
+      "  flotilla restart --rolling -c prod.yaml \\",
+      "    --exec 'ssh {host} sudo systemctl restart flotilla-node@{node}'",
+      "  flotilla restart begin n1 && ssh db1 sudo reboot; flotilla restart end n1 --timeout 10m"
+    })
+public final class RestartCommand implements Callable<Integer> {
+  private static final String NODE = "The node's name.";
+
+  @Spec private @Nullable CommandSpec spec;
+  @Mixin private RestartOptions options = new RestartOptions();
+
+  @Option(names = "--rolling", description = "Restarts one node at a time. Required.")
+  private boolean rolling;
+
+  @Option(
+      names = "--exec",
+      paramLabel = "COMMAND",
+      description =
+          "The shell command that restarts one node. {node} stands for its name and {host} for its host. Not needed for flotilla up --processes.")
+  private @Nullable String exec;
+
+  @Option(
+      names = "--nodes",
+      paramLabel = "NODE",
+      split = ",",
+      description = "Restarts only these nodes, even if they are down. Default: all.")
+  private List<String> names = new ArrayList<>();
+
+  @Option(
+      names = "--warm-up",
+      paramLabel = "TIME",
+      converter = DurationConverter.class,
+      description =
+          "How long a restarted node warms up as a follower before the next node stops. A JVM is slow in its first minute. Default: no wait.")
+  private Duration warmUp = Duration.ZERO;
+
+  @Option(names = "--dry-run", description = "Shows the order and the commands, and runs nothing.")
+  private boolean dryRun;
+
+  private final Terminal terminal;
+
+  public RestartCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (!rolling) {
+      throw CommandFailure.usage("Missing required option: '--rolling'.", "See flotilla restart --help.");
+    }
+    ShellRestarter shell = exec == null ? null : new ShellRestarter(exec, options.timeout);
+    RollingRestart.Restarter restarter = shell == null ? local() : shell;
+    try (RestartConnection cluster = connect(options)) {
+      // The cluster of flotilla up is for trying things, and may have a single node.
+      RestartSteps steps = steps(cluster, options, options.allowDowntime || shell == null);
+      RollingRestart restart = new RollingRestart(cluster, steps, Poller.SYSTEM, terminal);
+      List<Node> nodes = restart.order(names);
+      // A name that cannot be used fails here, before the first node stops.
+      List<String> plan =
+          nodes.stream()
+              .map(node -> node.name() + (shell == null ? "" : ": " + shell.commandFor(node)))
+              .toList();
+      if (dryRun) {
+        plan.forEach(terminal::line);
+      } else {
+        restart.run(nodes, restarter, warmUp);
+      }
+    }
+    return ExitCode.DONE;
+  }
+
+  private RollingRestart.Restarter local() {
+    Path directory;
+    try {
+      directory = options.cluster.directory();
+    } catch (CommandFailure e) {
+      throw CommandFailure.usage(
+          "Only flotilla up can restart its nodes without being told how.",
+          "Name the cluster file, and add: --exec 'ssh {host} sudo systemctl restart flotilla-node@{node}'");
+    }
+    ProcessFile running =
+        ProcessFile.read(directory)
+            .orElseThrow(() ->
+                CommandFailure.failed(
+                    "No cluster runs from " + directory + ".", "Name its folder with --cluster."));
+    if (!running.processes()) {
+      throw CommandFailure.failed(
+          "All nodes share one process.", "Start the cluster with flotilla up --processes.");
+    }
+    LocalCluster nodes = new LocalCluster(directory);
+    return (node, _) -> {
+      try {
+        nodes.act(Action.RESTART, node.name());
+      } catch (RefusedException e) {
+        throw CommandFailure.failed(node.name() + ": " + e.getMessage() + ".", "", e);
+      }
+    };
+  }
+
+  @Command(
+      name = "check",
+      description = "Says whether a node may stop now, and reserves nothing. Exit code 5 if not.")
+  int check(
+      @Mixin RestartOptions options,
+      @Mixin OutputOption output,
+      @Parameters(paramLabel = "NODE", description = NODE) String name) {
+    requireAlone();
+    try (RestartConnection cluster = connect(options)) {
+      List<String> obstacles = steps(cluster, options).check(RestartSteps.find(cluster.view(), name));
+      output.print(
+          terminal,
+          Json.object("node", name, "mayStop", obstacles.isEmpty(), "obstacles", obstacles),
+          obstacles.isEmpty()
+              ? name + " may stop."
+              : "%s must not stop: %s.".formatted(name, String.join("; ", obstacles)));
+      return obstacles.isEmpty() ? ExitCode.DONE : ExitCode.NO_QUORUM;
+    }
+  }
+
+  @Command(
+      name = "begin",
+      description = "Waits for a node's turn, reserves it, and moves the node's leaderships away.")
+  int begin(
+      @Mixin RestartOptions options,
+      @Option(
+              names = "--for",
+              paramLabel = "TIME",
+              converter = DurationConverter.class,
+              defaultValue = "10m",
+              description =
+                  "How long other restarts and the repair of this node wait, unless it is ended earlier. Default: 10m.")
+          Duration validity,
+      @Parameters(paramLabel = "NODE", description = NODE) String name)
+      throws InterruptedException {
+    requireAlone();
+    try (RestartConnection cluster = connect(options)) {
+      ClusterView view = cluster.view();
+      Node node = RestartSteps.find(view, name);
+      RestartSteps steps = steps(cluster, options);
+      steps.requireSpare(view, node);
+      var _ = steps.begin(node, validity);
+    }
+    terminal.line(
+        "%s may stop now. Within %s, restart it and run: flotilla restart end %s%s"
+            .formatted(name, Units.formatDuration(validity), name, options.cluster.argument()));
+    return ExitCode.DONE;
+  }
+
+  @Command(
+      name = "end",
+      description = "Waits until the node has restarted and caught up, and lets the next one go.")
+  int end(
+      @Mixin RestartOptions options,
+      @Parameters(paramLabel = "NODE", description = NODE) String name)
+      throws InterruptedException {
+    requireAlone();
+    try (RestartConnection cluster = connect(options)) {
+      Node node = RestartSteps.find(cluster.view(), name);
+      RestartSteps steps = steps(cluster, options);
+      Optional<Restart> begun = steps.current().filter(it -> it.getNode() == node.id());
+      // Without a permit, as when this is repeated, any process of the node will do.
+      steps.awaitReturn(
+          node, begun.orElse(Restart.newBuilder().setNode(node.id()).build()), () -> {});
+      if (begun.isPresent()) {
+        steps.release(begun.get());
+      }
+    }
+    terminal.line(name + " is back and has caught up.");
+    return ExitCode.DONE;
+  }
+
+  @Command(name = "cancel", description = "Gives up a node's turn without waiting for the node.")
+  int cancel(
+      @Mixin RestartOptions options,
+      @Parameters(paramLabel = "NODE", description = NODE) String name)
+      throws InterruptedException {
+    requireAlone();
+    try (RestartConnection cluster = connect(options)) {
+      Node node = RestartSteps.find(cluster.view(), name);
+      RestartSteps steps = steps(cluster, options);
+      Optional<Restart> begun = steps.current().filter(it -> it.getNode() == node.id());
+      if (begun.isPresent()) {
+        steps.release(begun.get());
+      }
+      terminal.line(
+          begun.isPresent()
+              ? "The restart of " + name + " is cancelled."
+              : "No restart of " + name + " is under way.");
+    }
+    return ExitCode.DONE;
+  }
+
+  /** Options before a subcommand would be ignored, and it might reach another cluster. */
+  private void requireAlone() {
+    if (!Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().isEmpty()) {
+      throw CommandFailure.usage(
+          "Options go after begin, end, check or cancel.",
+          "As in: flotilla restart begin n1 --cluster FILE");
+    }
+  }
+
+  private static RestartConnection connect(RestartOptions options) {
+    return new RestartConnection(options.cluster.config(), options.certificate);
+  }
+
+  private RestartSteps steps(RestartConnection cluster, RestartOptions options) {
+    return steps(cluster, options, options.allowDowntime);
+  }
+
+  private RestartSteps steps(RestartConnection cluster, RestartOptions options, boolean allowDowntime) {
+    return new RestartSteps(cluster, Poller.SYSTEM, terminal, options.timeout, allowDowntime);
+  }
+}

@@ -1,0 +1,34 @@
+package dev.flotilla.launcher.restart;
+
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.server.config.ProcessCredentials;
+import java.time.Duration;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options of all forms of {@code flotilla restart}. */
+final class RestartOptions {
+  @Mixin ClusterOption cluster = new ClusterOption();
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      converter = DurationConverter.class,
+      description =
+          "How long each wait may take: for a node's turn, for its restart, and for it to catch up. Default: 2m.")
+  Duration timeout = Duration.ofMinutes(2);
+
+  @Option(
+      names = "--allow-downtime",
+      description =
+          "Also restarts a node of a group with one or two voters, which does not serve meanwhile.")
+  boolean allowDowntime;
+
+  @Option(
+      names = "--as",
+      paramLabel = "NAME",
+      description =
+          "With TLS: whose certificate to use. On a node's machine, name that node. Default: admin.")
+  String certificate = ProcessCredentials.ADMIN;
+}

@@ -1,0 +1,205 @@
+package dev.flotilla.launcher.restart;
+
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.control.restart.RestartPermit;
+import dev.flotilla.control.restart.RestartRule;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
+import dev.flotilla.proto.control.v1.Restart;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/** What comes before and after the restart of one node, whoever restarts it. */
+final class RestartSteps {
+  /** The cluster, or a test's replacement. */
+  interface Cluster {
+    RestartPermit permit();
+
+    ClusterView view();
+
+    /** Empty when the node did not answer. */
+    Optional<TransferLeadershipReply> transferLeaderships(Node node);
+  }
+
+  static final long POLL_MILLIS = 250;
+  private static final int TRANSFER_ATTEMPTS = 3;
+
+  private final Cluster cluster;
+  private final Poller poller;
+  private final Terminal terminal;
+  private final Duration timeout;
+  private final boolean allowDowntime;
+
+  /**
+   * @param timeout of each wait
+   */
+  RestartSteps(
+      Cluster cluster, Poller poller, Terminal terminal, Duration timeout, boolean allowDowntime) {
+    this.cluster = cluster;
+    this.poller = poller;
+    this.terminal = terminal;
+    this.timeout = timeout;
+    this.allowDowntime = allowDowntime;
+  }
+
+  /**
+   * @throws CommandFailure when the cluster has no such node
+   */
+  static Node find(ClusterView view, String name) {
+    return view.nodes().stream()
+        .filter(node -> node.id() != 0 && node.name().equals(name))
+        .findFirst()
+        .orElseThrow(
+            () -> CommandFailure.notFound("There is no node " + name + ".", "See flotilla status."));
+  }
+
+  /** Fails at once if no wait can help, because a group has too few voters. */
+  void requireSpare(ClusterView view, Node node) {
+    List<String> groups = new RestartRule(view).groupsThatNeed(node.id());
+    if (groups.isEmpty()) {
+      return;
+    }
+    String fact = "%s cannot serve without %s".formatted(String.join(", ", groups), node.name());
+    if (!allowDowntime) {
+      throw CommandFailure.noQuorum(
+          fact + ".", "Nothing was restarted. Add voters, or accept that with --allow-downtime.");
+    }
+    terminal.problem("warning: " + fact + ".");
+  }
+
+  /** Why the node must not stop now; empty when it may. */
+  List<String> check(Node node) {
+    return orTrouble(() -> cluster.permit().check(node.id(), allowDowntime));
+  }
+
+  /**
+   * Waits for the node's turn, takes the permit, and moves the node's leaderships away.
+   *
+   * @throws CommandFailure when its turn did not come
+   */
+  Restart begin(Node node, Duration validity) throws InterruptedException {
+    AtomicReference<Restart> taken = new AtomicReference<>();
+    List<String> obstacles =
+        await(
+            node.name() + " waits: ",
+            () -> {
+              RestartPermit.Answer answer = cluster.permit().take(node.id(), allowDowntime, validity);
+              answer.restart().ifPresent(taken::set);
+              return answer.obstacles();
+            });
+    Restart restart = taken.get();
+    if (restart == null) {
+      throw CommandFailure.noQuorum(
+          "%s must not stop: %s.".formatted(node.name(), String.join("; ", obstacles)),
+          "It was left alone. See flotilla status.");
+    }
+    moveLeaders(node);
+    return restart;
+  }
+
+  /** A failure is no obstacle, because a node that is told to stop transfers them itself. */
+  private void moveLeaders(Node node) {
+    String why = "";
+    for (int attempt = 0; attempt <= TRANSFER_ATTEMPTS; attempt++) {
+      List<String> led = new RestartRule(cluster.view()).groupsLedBy(node.id());
+      if (led.isEmpty()) {
+        return;
+      }
+      if (attempt == TRANSFER_ATTEMPTS) {
+        terminal.problem(
+            "note: %s still leads %s (%s). It transfers leadership itself on SIGTERM."
+                .formatted(node.name(), String.join(", ", led), why));
+        return;
+      }
+      why =
+          cluster
+              .transferLeaderships(node)
+              .map(reply ->
+                  reply.getTransfersList().stream()
+                      .filter(transfer -> !transfer.getDone())
+                      .map(TransferLeadershipReply.Transfer::getMessage)
+                      .findFirst()
+                      .orElse("it was elected again"))
+              .orElse("it does not answer");
+    }
+  }
+
+  /**
+   * Waits until a new process of the node has caught up in all its groups.
+   *
+   * @param meanwhile is called several times a second
+   * @throws CommandFailure when it has not
+   */
+  void awaitReturn(Node node, Restart restart, Runnable meanwhile) throws InterruptedException {
+    List<String> left =
+        await(
+            "waiting for " + node.name() + ", which ",
+            () -> {
+              meanwhile.run();
+              return new RestartRule(cluster.view()).whyNotBack(restart).stream().toList();
+            });
+    if (!left.isEmpty()) {
+      throw CommandFailure.noQuorum(
+          "%s is not back: it %s.".formatted(node.name(), left.getFirst()),
+          "See flotilla status and the log of " + node.name() + ".");
+    }
+  }
+
+  /** The restart that somebody has begun and not ended. */
+  Optional<Restart> current() throws InterruptedException {
+    AtomicReference<Restart> found = new AtomicReference<>();
+    requireMeta(() -> cluster.permit().current().ifPresent(found::set));
+    return Optional.ofNullable(found.get());
+  }
+
+  void release(Restart restart) throws InterruptedException {
+    requireMeta(() -> cluster.permit().release(restart));
+  }
+
+  private void requireMeta(Runnable call) throws InterruptedException {
+    List<String> trouble =
+        await(
+            "waiting for ",
+            () -> {
+              call.run();
+              return List.of();
+            });
+    if (!trouble.isEmpty()) {
+      throw CommandFailure.noQuorum(trouble.getFirst() + ".", "See flotilla status.");
+    }
+  }
+
+  /** Returns the last obstacles, and shows those before. */
+  private List<String> await(String prefix, Supplier<List<String>> obstacles)
+      throws InterruptedException {
+    return poller.poll(
+        () -> {
+          List<String> found = orTrouble(obstacles);
+          found.stream().findFirst().ifPresent(first -> terminal.progress(prefix + first));
+          return found;
+        },
+        List::isEmpty,
+        timeout,
+        POLL_MILLIS);
+  }
+
+  /** A restart makes {@code meta} change its leader, so its failures are waited out. */
+  static List<String> orTrouble(Supplier<List<String>> call) {
+    try {
+      return call.get();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof MetaException failure) {
+        return List.of("meta: " + failure.getMessage());
+      }
+      throw e;
+    }
+  }
+}
