@@ -3,8 +3,9 @@
 #
 #   deploy/helm/rollout.sh NAMESPACE RELEASE [--all]      --all restarts the up-to-date pods too
 #
-# It evicts pods instead of deleting them, so Kubernetes refuses while any other node is not ready, also when a drain runs
-# at the same time. It is safe to interrupt and to repeat. ROLLOUT_TRIES limits the wait for each step; default 300 of 2 s.
+# Each node waits for its turn with flotilla restart begin, which runs in a balancer's pod, and must catch up before the
+# next one goes. Pods are evicted instead of deleted, so Kubernetes also refuses while a drain has taken another node.
+# It is safe to interrupt and to repeat. ROLLOUT_TRIES limits the wait for each step; default 300 of 2 s.
 set -euo pipefail
 
 if (($# < 2 || $# > 3)) || [[ "${3:---all}" != --all ]]; then
@@ -13,6 +14,8 @@ if (($# < 2 || $# > 3)) || [[ "${3:---all}" != --all ]]; then
 fi
 readonly namespace=$1 all=${3:-}
 readonly nodes="app.kubernetes.io/instance=$2,app.kubernetes.io/component=node"
+readonly balancers="app.kubernetes.io/instance=$2,app.kubernetes.io/component=balancer"
+readonly patience=$((${ROLLOUT_TRIES:-300} * 2))
 
 # retry WHAT COMMAND...
 retry() {
@@ -39,8 +42,29 @@ is_replaced() {
   [[ "$now" == *' True' && "$now" != "$2 "* ]]
 }
 
+# restart ARGUMENT...
+restart() {
+  kubectl exec -n "$namespace" "$balancer" -- flotilla restart "$@" --cluster /etc/flotilla/cluster.yaml
+}
+
+# replace POD UID
+replace() {
+  retry "evict $1" evict "$1"
+  retry "see $1 ready again" is_replaced "$1" "$2"
+}
+
+# replace_in_turn POD UID NODE
+replace_in_turn() {
+  restart begin "$3" --timeout "${patience}s" --for "$((3 * patience))s"
+  # shellcheck disable=SC2064 # the name is meant to be expanded now
+  trap "restart cancel $3 --timeout 10s || true" EXIT
+  replace "$1" "$2"
+  restart end "$3" --timeout "${patience}s"
+  trap - EXIT
+}
+
 revisions=$(kubectl get statefulsets -n "$namespace" -l "$nodes" -o 'jsonpath={.items[*].status.updateRevision}')
-readonly fields='{.status.conditions[?(@.type=="Ready")].status},{.metadata.name},{.metadata.uid},{.metadata.labels.controller-revision-hash}'
+readonly fields='{.status.conditions[?(@.type=="Ready")].status},{.metadata.name},{.metadata.uid},{.metadata.labels.controller-revision-hash},{.spec.containers[0].env[?(@.name=="NODE_NUMBER_BASE")].value}'
 # Pods that are not ready sort first: the budget lets no other pod go until they are replaced.
 pods=$(kubectl get pods -n "$namespace" -l "$nodes" -o "jsonpath={range .items[*]}$fields{\"\\n\"}{end}" | sort)
 if [[ -z "$pods" ]]; then
@@ -48,11 +72,23 @@ if [[ -z "$pods" ]]; then
   exit 1
 fi
 
-while IFS=, read -r _ pod uid revision <&3; do
+balancer=$(kubectl get deployments -n "$namespace" -l "$balancers" -o name)
+# A balancer that helm upgrade is still replacing would end in the middle of a command.
+kubectl rollout status -n "$namespace" "$balancer" --timeout "${patience}s"
+help=$(restart --help)
+if [[ "$help" != *begin* ]]; then
+  echo "note: the balancers run a release before 0.3, so only the disruption budget paces the nodes." >&2
+fi
+
+while IFS=, read -r ready pod uid revision base <&3; do
   if [[ -n "$all" || " $revisions " != *" $revision "* ]]; then
     echo "replacing $pod"
-    retry "evict $pod" evict "$pod"
-    retry "see $pod ready again" is_replaced "$pod" "$uid"
+    # A pod that is not ready counts for no majority, and without it the cluster may be unable to give turns.
+    if [[ "$ready" == True && "$help" == *begin* ]]; then
+      replace_in_turn "$pod" "$uid" "n$((base + 1 + ${pod##*-}))"
+    else
+      replace "$pod" "$uid"
+    fi
   fi
 done 3<<<"$pods"
 echo "All nodes are up to date."

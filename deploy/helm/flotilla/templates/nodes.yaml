@@ -147,8 +147,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 12
-          # Ready: every replica runs and knows a leader. Rollouts and evictions wait for it. DNS does not, see
-          # publishNotReadyAddresses.
+          # Ready: every replica runs, knows a leader and has caught up. Rollouts and evictions wait for it. DNS does not,
+          # see publishNotReadyAddresses.
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 5

@@ -68,8 +68,13 @@ final class RestartScene {
                 ? new NodeAnswer.Unreachable("down")
                 : new NodeAnswer.Answered(status.build())));
     List<GroupView.Member> members =
-        IntStream.rangeClosed(1, nodes.size()).mapToObj(id -> new GroupView.Member(id, "h:" + id)).toList();
+        IntStream.rangeClosed(1, nodes.size())
+            .mapToObj(id -> new GroupView.Member(id, "h:" + id))
+            .toList();
     return ClusterView.of(
-        ClusterView.EMPTY, nowMillis, List.of(new GroupView(1, "g1", GroupKind.KV, members)), answers);
+        ClusterView.EMPTY,
+        nowMillis,
+        List.of(new GroupView(1, "g1", GroupKind.KV, members)),
+        answers);
   }
 }

@@ -1,8 +1,5 @@
 package dev.flotilla.launcher.restart;
 
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
-import java.util.Objects;
 import dev.flotilla.balancer.operator.LocalNodes.Action;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
 import dev.flotilla.control.cluster.ClusterView;
@@ -22,13 +19,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code flotilla restart}. */
 @Command(
@@ -47,7 +47,8 @@ import picocli.CommandLine.Parameters;
       "  flotilla restart --rolling                   the cluster of flotilla up --processes",
       "  flotilla restart --rolling -c prod.yaml \\",
       "    --exec 'ssh {host} sudo systemctl restart flotilla-node@{node}'",
-      "  flotilla restart begin n1 && ssh db1 sudo reboot; flotilla restart end n1 --timeout 10m"
+      "  flotilla restart begin n1 --for 1h           before maintenance of its machine",
+      "  flotilla restart end n1                      afterwards"
     })
 public final class RestartCommand implements Callable<Integer> {
   private static final String NODE = "The node's name.";
@@ -92,7 +93,8 @@ public final class RestartCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     if (!rolling) {
-      throw CommandFailure.usage("Missing required option: '--rolling'.", "See flotilla restart --help.");
+      throw CommandFailure.usage(
+          "Missing required option: '--rolling'.", "See flotilla restart --help.");
     }
     ShellRestarter shell = exec == null ? null : new ShellRestarter(exec, options.timeout);
     RollingRestart.Restarter restarter = shell == null ? local() : shell;
@@ -152,7 +154,8 @@ public final class RestartCommand implements Callable<Integer> {
       @Parameters(paramLabel = "NODE", description = NODE) String name) {
     requireAlone();
     try (RestartConnection cluster = connect(options)) {
-      List<String> obstacles = steps(cluster, options).check(RestartSteps.find(cluster.view(), name));
+      List<String> obstacles =
+          steps(cluster, options).check(RestartSteps.find(cluster.view(), name));
       output.print(
           terminal,
           Json.object("node", name, "mayStop", obstacles.isEmpty(), "obstacles", obstacles),
@@ -253,7 +256,8 @@ public final class RestartCommand implements Callable<Integer> {
     return steps(cluster, options, options.allowDowntime);
   }
 
-  private RestartSteps steps(RestartConnection cluster, RestartOptions options, boolean allowDowntime) {
+  private RestartSteps steps(
+      RestartConnection cluster, RestartOptions options, boolean allowDowntime) {
     return new RestartSteps(cluster, Poller.SYSTEM, terminal, options.timeout, allowDowntime);
   }
 }

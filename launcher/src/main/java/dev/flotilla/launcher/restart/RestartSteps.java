@@ -57,8 +57,8 @@ final class RestartSteps {
     return view.nodes().stream()
         .filter(node -> node.id() != 0 && node.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () -> CommandFailure.notFound("There is no node " + name + ".", "See flotilla status."));
+        .orElseThrow(() ->
+            CommandFailure.notFound("There is no node " + name + ".", "See flotilla status."));
   }
 
   /** Fails at once if no wait can help, because a group has too few voters. */
@@ -91,7 +91,8 @@ final class RestartSteps {
         await(
             node.name() + " waits: ",
             () -> {
-              RestartPermit.Answer answer = cluster.permit().take(node.id(), allowDowntime, validity);
+              RestartPermit.Answer answer =
+                  cluster.permit().take(node.id(), allowDowntime, validity);
               answer.restart().ifPresent(taken::set);
               return answer.obstacles();
             });

@@ -33,7 +33,8 @@ final class RollingRestart {
   private final Poller poller;
   private final Terminal terminal;
 
-  RollingRestart(RestartSteps.Cluster cluster, RestartSteps steps, Poller poller, Terminal terminal) {
+  RollingRestart(
+      RestartSteps.Cluster cluster, RestartSteps steps, Poller poller, Terminal terminal) {
     this.cluster = cluster;
     this.steps = steps;
     this.poller = poller;
@@ -76,7 +77,8 @@ final class RollingRestart {
       try {
         restart(nodes.get(done), restarter, warmUp);
       } catch (CommandFailure e) {
-        String rest = "To go on from here, add: --nodes " + names(nodes.subList(done, nodes.size()));
+        String rest =
+            "To go on from here, add: --nodes " + names(nodes.subList(done, nodes.size()));
         throw new CommandFailure(e.exitCode(), e.text(), (e.advice() + " " + rest).strip(), e);
       }
     }
@@ -86,7 +88,8 @@ final class RollingRestart {
             : "All %d nodes are restarted.".formatted(nodes.size()));
   }
 
-  private void restart(Node node, Restarter restarter, Duration warmUp) throws InterruptedException {
+  private void restart(Node node, Restarter restarter, Duration warmUp)
+      throws InterruptedException {
     Restart restart = steps.begin(node, VALIDITY);
     long startNanos = poller.nanoTime();
     Renewal renewal = new Renewal(restart);

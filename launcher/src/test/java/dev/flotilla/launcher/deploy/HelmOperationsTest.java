@@ -189,23 +189,42 @@ class HelmOperationsTest {
             cd "$(dirname "$0")"
             case "$1 $2" in
             'get statefulsets') printf 'g1-new' ;;
-            'get pods') printf 'True,g1-0,u0,g1-old\\nTrue,g1-1,u1,g1-new\\nFalse,g1-2,u2,g1-old\\n' ;;
+            'get pods') printf 'True,g1-0,u0,g1-old,100\\nTrue,g1-1,u1,g1-new,100\\nFalse,g1-2,u2,g1-old,100\\n' ;;
+            'get deployments') printf 'deployment.apps/balancer' ;;
+            'rollout status') ;;
+            'exec -n') [[ $8 == --help ]] && exec cat help; echo "$8 $9" >>evicted; [[ ! -e "no-$8" ]] ;;
             'get pod') printf 'another True' ;;
             'create --raw') cat >/dev/null; [[ -e down ]] && { echo 'disruption budget'; exit 1; }; echo "$3" >>evicted ;;
             *) exit 9 ;;
             esac
             """);
     assertThat(kubectl.toFile().setExecutable(true)).isTrue();
+    Files.writeString(directory.resolve("help"), "begin");
     Path down = Files.createFile(directory.resolve("down"));
     assertThat(rollout()).isEqualTo(1);
     assertThat(directory.resolve("output")).content().contains("disruption budget");
     assertThat(directory.resolve("evicted")).doesNotExist();
 
     Files.delete(down);
-    assertThat(rollout()).isZero();
-    assertThat(Files.readAllLines(directory.resolve("evicted")))
-        .containsExactly(
-            "/api/v1/namespaces/db/pods/g1-2/eviction", "/api/v1/namespaces/db/pods/g1-0/eviction");
+    String unready = "/api/v1/namespaces/db/pods/g1-2/eviction";
+    String ready = "/api/v1/namespaces/db/pods/g1-0/eviction";
+    assertThat(steps(0)).containsExactly(unready, "begin n101", ready, "end n101");
+
+    Files.createFile(directory.resolve("no-end"));
+    assertThat(steps(1)).containsExactly(unready, "begin n101", ready, "end n101", "cancel n101");
+
+    Files.createFile(directory.resolve("no-begin"));
+    assertThat(steps(1)).containsExactly(unready, "begin n101");
+
+    // After a rollback, the balancers' pods have no such command.
+    Files.writeString(directory.resolve("help"), "--rolling");
+    assertThat(steps(0)).containsExactly(unready, ready);
+  }
+
+  private List<String> steps(int exitCode) throws IOException, InterruptedException {
+    Files.deleteIfExists(directory.resolve("evicted"));
+    assertThat(rollout()).isEqualTo(exitCode);
+    return Files.readAllLines(directory.resolve("evicted"));
   }
 
   private int rollout() throws IOException, InterruptedException {

@@ -6,46 +6,48 @@ import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Both earlier programs refuse data of this version, and change nothing in it. */
+/** All earlier programs refuse data of this version, and change nothing in it. */
 final class EarlierProgramsIT {
   @TempDir Path temp;
   private final int base = FreePorts.base();
 
   @Test
   void aNewDirectoryIsRefused() throws Exception {
-    assertRefusedAfterUp(temp.resolve("data"));
+    Path data = temp.resolve("data");
+    assertRefusedAfterUp(data);
+    startAndStop(up(data));
   }
 
-  @Test
-  void upFinalizesADirectoryOfFormat2ByItself() throws Exception {
-    assertRefusedAfterUp(RecordedData.unpack("format-2-killed", temp));
+  @ParameterizedTest
+  @ValueSource(strings = {"format-1-killed", "format-2-killed", "format-3-killed"})
+  void upMigratesAndFinalizesADirectoryByItself(String name) throws Exception {
+    assertRefusedAfterUp(RecordedData.unpack(name, temp));
   }
 
-  @Test
-  void upMigratesADirectoryOfFormat1() throws Exception {
-    assertRefusedAfterUp(RecordedData.unpack("format-1-killed", temp));
+  private String[] up(Path data) {
+    return new String[] {
+      "up", "--groups", "2", "--nodes", "3", "--base-port", "" + base, "--data-dir", data.toString()
+    };
   }
 
   private void assertRefusedAfterUp(Path data) throws Exception {
-    String[] up = {
-      "up", "--groups", "2", "--nodes", "3", "--base-port", "" + base, "--data-dir", data.toString()
-    };
+    String[] up = up(data);
     startAndStop(up);
     assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 4 ");
 
     var before = RecordedData.checksums(data);
-    for (Release earlier : List.of(Release.ofFormat2(), Release.ofFormat1())) {
+    for (Release earlier : Release.allEarlier()) {
       assertThat(earlier.run(up).exitCode()).isEqualTo(78);
       Release.Ran node = earlier.run("node", "--name", "n1", "--config", fileFor(data));
       assertThat(node.exitCode()).as(node.output()).isEqualTo(70);
       assertThat(node.output()).contains("keep this folder");
       assertThat(RecordedData.checksums(data)).isEqualTo(before);
     }
-    startAndStop(up);
   }
 
   private void startAndStop(String[] up) throws Exception {

@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.awaitility.Awaitility;
 
 /** The processes of a test, by name. Each one's output is a file. Closing kills them. */
@@ -16,7 +16,7 @@ final class NamedProcesses implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final Path folder;
-  private final Map<String, Process> running = new HashMap<>();
+  private final Map<String, Process> running = new ConcurrentHashMap<>();
 
   NamedProcesses(Path folder) {
     this.folder = folder;

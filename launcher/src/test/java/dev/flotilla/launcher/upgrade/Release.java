@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 
 /** A built checkout of this or an earlier version. */
 record Release(Path root) {
@@ -25,6 +28,28 @@ record Release(Path root) {
 
   static Release ofFormat2() throws IOException, InterruptedException {
     return of("cac1a9d0");
+  }
+
+  /** Release 0.2.0. */
+  static Release ofFormat3() throws IOException, InterruptedException {
+    return of("ae3933c0");
+  }
+
+  /**
+   * The oldest first. The newest needs no library that this version lacks, so it builds meanwhile.
+   */
+  static List<Release> allEarlier() throws IOException, InterruptedException {
+    FutureTask<Release> newest = new FutureTask<>(Release::ofFormat3);
+    Thread builder = Thread.ofPlatform().start(newest);
+    List<Release> all = new ArrayList<>();
+    try {
+      all.addAll(List.of(ofFormat1(), ofFormat2()));
+    } finally {
+      builder.join();
+    }
+    // A second attempt fails in the same way, but on the test's thread.
+    all.add(newest.state() == Future.State.SUCCESS ? newest.resultNow() : ofFormat3());
+    return all;
   }
 
   /**
@@ -60,6 +85,19 @@ record Release(Path root) {
     Ran built = run(build, BUILD_TIMEOUT);
     assertThat(built.exitCode()).as(built.output()).isZero();
     return release;
+  }
+
+  /** As in the names of its jars. */
+  String version() throws IOException {
+    try (DirectoryStream<Path> jars =
+        Files.newDirectoryStream(
+            root.resolve("launcher/target/flotilla/lib"), "flotilla-server-*")) {
+      return jars.iterator()
+          .next()
+          .getFileName()
+          .toString()
+          .replaceAll("^flotilla-server-|.jar$", "");
+    }
   }
 
   String classPath() {

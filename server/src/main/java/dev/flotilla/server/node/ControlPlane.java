@@ -38,6 +38,7 @@ import dev.flotilla.server.upgrade.NodeFolder;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -203,6 +204,18 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   /** Gives the node's backups their connection to {@code meta}. */
   void serve(NodeBackups backups) {
     resources.add(backups.connect(metaId(), meta, environment, network));
+  }
+
+  /** Asks another node; empty when it is unknown or does not answer. */
+  CompletableFuture<Optional<NodeStatus>> statusOf(int other) {
+    return known
+        .current()
+        .config()
+        .known(other)
+        .map(ClusterConfig.Node::grpcAddress)
+        .or(() -> known.state().map(state -> state.addresses().get(other)))
+        .map(address -> nodes.status(other, address))
+        .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
   }
 
   /** Completes when the node must stop. */

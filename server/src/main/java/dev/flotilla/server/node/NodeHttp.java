@@ -52,6 +52,7 @@ public final class NodeHttp implements AutoCloseable {
 
   private final HttpPort server;
   private final NodeHandler node;
+  private final CatchUpCheck catchUp;
   private final Supplier<CurrentLayout> layout;
   private final ClusterConfig.Node self;
   private final Map<String, Route> reads;
@@ -73,11 +74,13 @@ public final class NodeHttp implements AutoCloseable {
       Supplier<CurrentLayout> layout,
       ClusterConfig.Node self,
       NodeHandler node,
+      CatchUpCheck catchUp,
       Supplier<String> meters,
       @Nullable NodeChaos chaos,
       @Nullable Credentials credentials)
       throws IOException {
     this.node = node;
+    this.catchUp = catchUp;
     this.layout = layout;
     this.self = self;
     ClusterConfig config = layout.get().config().with(self);
@@ -220,8 +223,8 @@ public final class NodeHttp implements AutoCloseable {
   }
 
   /**
-   * Ready means that every replica runs, knows a leader, has a vote and serves keys. If a learner
-   * counted as ready, a rolling restart would stop the next node too early and lose the quorum.
+   * Ready means that every replica runs, knows a leader, has a vote, serves keys and has caught up.
+   * Otherwise a rolling restart would stop the next node too early and lose the quorum.
    */
   private Response ready(NodeStatus status) {
     if (status.getReplicasCount() == 0 && !isRegistered()) {
@@ -230,10 +233,14 @@ public final class NodeHttp implements AutoCloseable {
     for (ReplicaStatus replica : status.getReplicasList()) {
       String reason = whyNotReady(replica);
       if (!reason.isEmpty()) {
+        catchUp.forget(replica.getGroup());
         return text(503, replica.getGroupName() + " " + reason);
       }
     }
-    return text(200, "ok");
+    return catchUp
+        .groupBehind(status)
+        .map(group -> text(503, group + " is catching up"))
+        .orElseGet(() -> text(200, "ok"));
   }
 
   private boolean isRegistered() {

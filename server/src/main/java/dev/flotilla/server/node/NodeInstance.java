@@ -153,10 +153,23 @@ public final class NodeInstance {
               health,
               moves);
       ProcessMeters.begin();
+      // The probes answer before the control plane has started.
+      CompletableFuture<ControlPlane> connected = new CompletableFuture<>();
+      CatchUpCheck catchUp =
+          new CatchUpCheck(id ->
+              connected.isDone()
+                  ? connected.join().statusOf(id)
+                  : CompletableFuture.completedFuture(Optional.empty()));
       http =
           cleanup.add(
               new NodeHttp(
-                  layout::current, self, node.handler(), meters::scrape, faults, credentials));
+                  layout::current,
+                  self,
+                  node.handler(),
+                  catchUp,
+                  meters::scrape,
+                  faults,
+                  credentials));
       control =
           cleanup.add(
               new ControlPlane(
@@ -170,6 +183,7 @@ public final class NodeInstance {
                   faults == null ? UnaryOperator.identity() : faults.moves()::wrap,
                   moves));
       control.serve(backups);
+      connected.complete(control);
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, replicas));
       cleanup.forget();

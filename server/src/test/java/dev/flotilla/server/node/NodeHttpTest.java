@@ -30,6 +30,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -48,13 +49,34 @@ class NodeHttpTest {
 
   private final FakeNode node = new FakeNode();
   private final HttpClient http = HttpClient.newHttpClient();
+  private volatile String stateAtLeader = "replicate";
   private NodeHttp server;
 
   @BeforeEach
   void start() throws IOException {
     ClusterConfig config = new LocalLayout(FreePorts.base(), 1, 3).config("c", Path.of("/unused"));
     CurrentLayout layout = CurrentLayout.of(config);
-    server = new NodeHttp(() -> layout, config.node(1), node, () -> METERS, null, null);
+    server =
+        new NodeHttp(
+            () -> layout,
+            config.node(1),
+            node,
+            new CatchUpCheck(this::leader),
+            () -> METERS,
+            null,
+            null);
+  }
+
+  private CompletableFuture<Optional<NodeStatus>> leader(int id) {
+    NodeStatus.Builder leader = NodeStatus.newBuilder().setNode(id);
+    leader
+        .addReplicasBuilder()
+        .setGroup(node.replica.getGroup())
+        .setTerm(node.replica.getTerm())
+        .addPeersBuilder()
+        .setNode(1)
+        .setState(stateAtLeader);
+    return CompletableFuture.completedFuture(Optional.of(leader.build()));
   }
 
   @AfterEach
@@ -267,6 +289,21 @@ class NodeHttpTest {
     assertThat(response.statusCode()).isEqualTo(503);
     assertThat(response.body()).isEqualTo("g1 has no leader\n");
     assertThat(send("GET", "/livez").statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void aReplicaIsReadyOnceItHasCaughtUpAndStaysSoUntilItLosesItsLeader() throws Exception {
+    stateAtLeader = "snapshot";
+    assertThat(send("GET", "/readyz").body()).isEqualTo("g1 is catching up\n");
+    stateAtLeader = "replicate";
+    assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
+    stateAtLeader = "snapshot";
+    assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
+
+    node.replica = node.replica.toBuilder().setLeader(0).build();
+    assertThat(send("GET", "/readyz").statusCode()).isEqualTo(503);
+    node.replica = node.replica.toBuilder().setLeader(2).build();
+    assertThat(send("GET", "/readyz").body()).isEqualTo("g1 is catching up\n");
   }
 
   @Test
