@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.operations.ClusterOperations;
-import dev.flotilla.control.placement.NodeChoice;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
@@ -183,7 +182,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
             .setDiskUsableBytes(diskFree.getOrDefault(node, DISK))
             .addAllOldClients(oldClients);
     for (int group : state.groups().keySet()) {
-      if (NodeChoice.nodesOf(state, group).contains(node)) {
+      if (state.hostsOf(group).contains(node)) {
         status.addReplicas(replica(group, node));
       }
     }

@@ -4,19 +4,26 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.health.HealthMonitor;
 import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.move.Mover;
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.planner.Plan;
+import dev.flotilla.control.planner.Planner;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.control.v1.Placement;
 import dev.flotilla.proto.level.Levels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeMap;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,20 +34,25 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterDriver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterDriver.class);
-  private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** A round follows a new state after this time, so that one round serves many of them. */
+  private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final SerialPorts ports;
   private final StateStore store;
-  private final NodeCalls nodes;
   private final RouterEnvironment environment;
+  private final LongSupplier wallMillis;
+  private final PlacementOptions placement;
   private final GroupLifecycle groups = new GroupLifecycle();
+  private final LeaderMoves leaders = new LeaderMoves();
   private final ReplicaMoves replicas;
+  private final HealthMonitor health;
   private final Mover mover;
 
   private @Nullable ClusterState state;
-
-  /** Whether a round runs or is scheduled. */
-  private boolean busy;
+  private boolean assessed;
+  private boolean scheduled;
+  private boolean writing;
 
   /**
    * @param serial runs one task at a time, in order
@@ -51,13 +63,26 @@ public final class ClusterDriver implements AutoCloseable {
       NodeCalls nodes,
       RouterEnvironment environment,
       Executor serial,
-      MoveOptions moves) {
+      MoveOptions moves,
+      PlacementOptions placement) {
     this.ports = new SerialPorts(serial);
     this.store = ports.wrap(store);
-    this.nodes = ports.wrap(nodes);
     this.environment = ports.wrap(environment);
-    this.replicas = new ReplicaMoves(this.nodes);
+    this.wallMillis = moves.wallMillis();
+    this.placement = placement;
+    this.replicas = new ReplicaMoves(ports.wrap(nodes));
     this.mover = new Mover(this.store, ports.wrap(groups), this.environment, moves);
+    this.health =
+        new HealthMonitor(
+            this.store,
+            ports.wrap(nodes),
+            this.environment,
+            wallMillis,
+            known -> PlacementSettings.of(known.placement()).applyTo(placement.health()),
+            () -> {
+              assessed = true;
+              round();
+            });
   }
 
   /** Passes on each copy of the state that the node sees. May be called from any thread. */
@@ -68,44 +93,90 @@ public final class ClusterDriver implements AutoCloseable {
       }
       state = next;
       mover.update(next);
-      if (!busy) {
-        round();
-      }
+      health.update(next);
+      roundSoon();
     });
   }
 
+  private void roundSoon() {
+    if (assessed && !scheduled) {
+      scheduled = true;
+      environment
+          .timer()
+          .after(
+              ROUND_DELAY_NANOS,
+              () -> {
+                scheduled = false;
+                round();
+              });
+    }
+  }
+
+  /** Runs after every new state, and whenever the nodes have reported. */
   private void round() {
     ClusterState basis = Objects.requireNonNull(state);
-    busy = GroupLifecycle.hasWork(basis) || ReplicaMoves.hasWork(basis) || NodeDrain.hasWork(basis);
-    if (!busy) {
-      groups.next(basis, new NodeReports(new TreeMap<>()), environment.ticker().nanoTime());
+    if (writing) {
       return;
     }
+    List<CompletableFuture<?>> writes = new ArrayList<>();
+    NodeReports reports = health.reports();
+    long nowNanos = environment.ticker().nanoTime();
+    groups.next(basis, reports, nowNanos).forEach(change -> writes.add(store.commit(change)));
+    if (basis.level() >= Levels.V0_3 && !basis.placement().getHasFileSettings()) {
+      writes.add(store.commit(withFileSettings(basis)));
+    } else {
+      place(basis, reports, nowNanos).ifPresent(writes::add);
+    }
+    if (writes.isEmpty()) {
+      return;
+    }
+    writing = true;
     var _ =
-        NodeReports.ask(basis, nodes)
-            .thenCompose(this::act)
+        CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
             .whenComplete((_, failure) -> {
+              writing = false;
               if (failure != null) {
                 LOG.info("event=driver-retries why=\"{}\"", failure.getMessage());
+              } else if (Objects.requireNonNull(state).revision() > basis.revision()) {
+                roundSoon();
               }
-              environment.timer().after(ROUND_NANOS, this::round);
             });
   }
 
-  private CompletableFuture<Void> act(NodeReports reports) {
-    ClusterState basis = Objects.requireNonNull(state);
-    long nowNanos = environment.ticker().nanoTime();
-    List<StateChange> changes = new ArrayList<>();
-    NodeDrain.next(basis, reports).ifPresent(changes::add);
-    changes.addAll(groups.next(basis, reports, nowNanos));
-    changes.addAll(replicas.advance(basis, reports, nowNanos));
-    return CompletableFuture.allOf(
-        changes.stream().map(store::commit).toArray(CompletableFuture<?>[]::new));
+  /** An operator may have been quicker than the first driver; those settings stay. */
+  private StateChange withFileSettings(ClusterState basis) {
+    Placement stored = basis.placement().toBuilder().setHasFileSettings(true).build();
+    return new StateChange(basis)
+        .put(
+            StateKeys.PLACEMENT, PlacementSettings.of(stored).over(placement.first()).into(stored));
+  }
+
+  /** Returns the write, if there is one. */
+  private Optional<CompletableFuture<?>> place(
+      ClusterState basis, NodeReports reports, long nowNanos) {
+    long nowMillis = wallMillis.getAsLong();
+    Plan plan = Planner.plan(basis, reports, health.view(), nowMillis);
+    placement.listener().planned(plan, basis);
+    PlacementRound round = new PlacementRound(basis, reports, nowMillis);
+    round.start(plan);
+    leaders.advance(basis, reports, nowNanos, round);
+    replicas.advance(basis, reports, nowNanos, round);
+    round.noteTimes(plan);
+    StateChange change = round.change();
+    return change.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            store
+                .commit(change)
+                .thenAccept(revision -> revision.ifPresent(_ -> round.tell(placement.listener()))));
   }
 
   /** Stops driving. Calls that are in flight may still take effect. */
   @Override
   public void close() {
-    ports.execute(ports::close);
+    ports.execute(() -> {
+      ports.close();
+      placement.listener().stopped();
+    });
   }
 }

@@ -20,14 +20,6 @@ final class GroupLifecycle {
   /** By group: since when it is known to be drained. */
   private final SortedMap<Integer, Long> drainedSince = new TreeMap<>();
 
-  static boolean hasWork(ClusterState state) {
-    return state.specs().values().stream()
-        .anyMatch(spec ->
-            spec.getState() == GroupState.GROUP_STATE_FOUNDING
-                || (spec.getState() == GroupState.GROUP_STATE_DRAINING
-                    && isDrained(state, spec.getId())));
-  }
-
   /** The changes that are due; each stands alone. */
   List<StateChange> next(ClusterState state, NodeReports reports, long nowNanos) {
     List<StateChange> changes = new ArrayList<>();
@@ -49,6 +41,7 @@ final class GroupLifecycle {
                     spec.toBuilder()
                         .setState(GroupState.GROUP_STATE_REMOVED)
                         .clearReplicaMove()
+                        .clearLeaderMove()
                         .build())
                 .delete(StateKeys.GROUPS + id));
       }

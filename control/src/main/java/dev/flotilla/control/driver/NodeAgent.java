@@ -10,11 +10,15 @@ import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.LeaderMove;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -26,8 +30,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The part of the control plane that runs on every node. It opens and deletes replicas by the
- * {@link ReplicaPlan}, and writes to {@code meta} the members of the groups that the node leads. On
- * the leader of {@code meta} it writes the first state and runs the driver.
+ * {@link ReplicaPlan}. Of the groups that the node leads, it writes the members to {@code meta},
+ * and transfers the leadership when {@code meta} says so. On the leader of {@code meta} it writes
+ * the first state and runs the driver.
  *
  * <p>It works in rounds, one at a time, and each compares the node's status with the newest state.
  * A round follows every new state, every {@link #wake}, and every round that had work or failed.
@@ -53,12 +58,17 @@ public final class NodeAgent implements AutoCloseable {
 
     CompletableFuture<?> delete(ReplicaPlan.Delete replica);
 
+    /** Transfers the leadership of a group that the node leads. */
+    CompletableFuture<?> transfer(TransferLeadershipRequest request);
+
     /** Writes the first state to {@code meta}, unless there is one; see {@link Genesis#found}. */
     CompletableFuture<?> found();
 
     /** Called when the node begins to lead {@code meta}. */
     ClusterDriver newDriver();
   }
+
+  private record LeaderOrder(int group, LeaderMove move) {}
 
   private final Node node;
   private final int meta;
@@ -70,6 +80,7 @@ public final class NodeAgent implements AutoCloseable {
 
   private @Nullable ClusterState state;
   private @Nullable ClusterDriver driver;
+  private Set<LeaderOrder> followed = Set.of();
   private boolean running;
   private boolean again;
   private boolean retrying;
@@ -144,6 +155,7 @@ public final class NodeAgent implements AutoCloseable {
     boolean leadsMeta = status != null && led(status).anyMatch(led -> led.getGroup() == meta);
     if (status != null && known != null) {
       drive(leadsMeta, known);
+      transferLeaderships(known, status);
       publishMembers(known, status);
       ReplicaPlan plan = ReplicaPlan.of(known, status, node.storedGroups(), joins);
       plan.delete().forEach(replica -> work.add(node.delete(replica)));
@@ -178,6 +190,29 @@ public final class NodeAgent implements AutoCloseable {
   private static Stream<ReplicaStatus> led(NodeStatus status) {
     return status.getReplicasList().stream()
         .filter(replica -> replica.getRole() == Role.ROLE_LEADER);
+  }
+
+  /** Each order is followed once. A round does not wait for the transfers. */
+  private void transferLeaderships(ClusterState known, NodeStatus status) {
+    Set<LeaderOrder> orders = new LinkedHashSet<>();
+    for (ReplicaStatus replica : led(status).toList()) {
+      GroupSpec spec = known.specs().get(replica.getGroup());
+      if (spec != null
+          && spec.getLeaderMove().getFrom() == status.getNode()
+          && spec.getLeaderMove().getTerm() == replica.getTerm()) {
+        orders.add(new LeaderOrder(spec.getId(), spec.getLeaderMove()));
+      }
+    }
+    for (LeaderOrder order : orders) {
+      if (!followed.contains(order)) {
+        TransferLeadershipRequest.Builder request =
+            TransferLeadershipRequest.newBuilder()
+                .setGroup(order.group)
+                .setTarget(order.move.getTo());
+        whenDone(node.transfer(request.build()), "transferring a leadership", () -> {});
+      }
+    }
+    followed = orders;
   }
 
   /** A round does not wait for this write, because {@code meta} may be down. */

@@ -2,9 +2,9 @@ package dev.flotilla.control.driver;
 
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.planner.PlanStep;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.StateChange;
-import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.RemoveMember;
@@ -12,7 +12,7 @@ import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.GroupSpec;
-import java.util.ArrayList;
+import dev.flotilla.proto.control.v1.ReplicaMove;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 final class ReplicaMoves {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMoves.class);
 
-  /** A move whose target stays silent this long is given up, so that another can be chosen. */
-  static final long SILENT_TARGET_NANOS = TimeUnit.SECONDS.toNanos(30);
+  /** A leader that has refused a change is asked again after this time. */
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** Enough for a large group's snapshot at the default rate. */
   private static final int CATCH_UP_MILLIS = (int) TimeUnit.MINUTES.toMillis(55);
@@ -37,43 +37,41 @@ final class ReplicaMoves {
   /** Groups with a call in flight. */
   private final SortedSet<Integer> changing = new TreeSet<>();
 
-  /** By group. */
+  // Both by group.
+  private final SortedMap<Integer, Long> askedNanos = new TreeMap<>();
   private final SortedMap<Integer, Long> targetSilentSince = new TreeMap<>();
 
   ReplicaMoves(NodeCalls nodes) {
     this.nodes = nodes;
   }
 
-  static boolean hasWork(ClusterState state) {
-    return state.specs().values().stream().anyMatch(GroupSpec::hasReplicaMove);
-  }
-
-  /** Asks leaders for the changes that are missing, and returns the records of ended moves. */
-  List<StateChange> advance(ClusterState state, NodeReports reports, long nowNanos) {
-    List<StateChange> ended = new ArrayList<>();
+  /** Asks leaders for the changes that are missing, and ends the moves that are over. */
+  void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.specs().values()) {
       if (!spec.hasReplicaMove()) {
         targetSilentSince.remove(spec.getId());
+        askedNanos.remove(spec.getId());
+      } else if (isDone(state, spec)) {
+        round.end(PlanStep.ofReplicaMove(spec), true);
       } else if (advance(state, reports, spec, nowNanos)) {
-        ended.add(
-            new StateChange(state)
-                .requireUnchanged(StateKeys.GROUPS + spec.getId())
-                .put(spec.toBuilder().clearReplicaMove().build()));
+        round.end(PlanStep.ofReplicaMove(spec), false);
       }
     }
-    return ended;
   }
 
-  /** Returns whether the move has ended, done or given up. */
+  private static boolean isDone(ClusterState state, GroupSpec spec) {
+    ReplicaMove move = spec.getReplicaMove();
+    List<Member> recorded = state.members(spec.getId());
+    return recorded.stream().noneMatch(member -> member.getNode() == move.getFrom())
+        && recorded.stream()
+            .anyMatch(member -> member.getNode() == move.getTo() && member.getVoter());
+  }
+
+  /** Returns whether the move is given up. */
   private boolean advance(ClusterState state, NodeReports reports, GroupSpec spec, long nowNanos) {
     int group = spec.getId();
     int from = spec.getReplicaMove().getFrom();
     int to = spec.getReplicaMove().getTo();
-    List<Member> recorded = state.members(group);
-    if (recorded.stream().noneMatch(member -> member.getNode() == from)
-        && recorded.stream().anyMatch(member -> member.getNode() == to && member.getVoter())) {
-      return true;
-    }
     ReplicaStatus leader = reports.leaderOf(group).orElse(null);
     if (leader == null || !leader.getMembershipSettled()) {
       return false;
@@ -91,18 +89,22 @@ final class ReplicaMoves {
     boolean silent =
         !reports.answers(to)
             && nowNanos - targetSilentSince.computeIfAbsent(group, _ -> nowNanos)
-                >= SILENT_TARGET_NANOS;
+                >= PlacementSettings.of(state.placement()).targetTimeout().toNanos();
     boolean learner = leader.getLearnersList().contains(to);
     if (!arrived && (silent || (left && !learner))) {
       if (!learner) {
         return true;
       }
-      send(state, leader, request.setRemove(RemoveMember.newBuilder().setNode(to)).build());
+      send(
+          state,
+          leader,
+          request.setRemove(RemoveMember.newBuilder().setNode(to)).build(),
+          nowNanos);
     } else if (hosts(reports, to, group) && !changing.contains(group)) {
       AddMember.Builder added =
           AddMember.newBuilder().setNode(to).setAddress(state.addresses().getOrDefault(to, ""));
       request.setReplace(ReplaceMember.newBuilder().setNode(from).setReplacement(added));
-      send(state, leader, request.setTimeoutMillis(CATCH_UP_MILLIS).build());
+      send(state, leader, request.setTimeoutMillis(CATCH_UP_MILLIS).build(), nowNanos);
     }
     return false;
   }
@@ -113,8 +115,14 @@ final class ReplicaMoves {
         .anyMatch(replica -> replica.getGroup() == group);
   }
 
-  private void send(ClusterState state, ReplicaStatus leader, ChangeMembersRequest request) {
+  private void send(
+      ClusterState state, ReplicaStatus leader, ChangeMembersRequest request, long nowNanos) {
     int group = request.getGroup();
+    Long lastNanos = askedNanos.get(group);
+    if (lastNanos != null && nowNanos - lastNanos < RETRY_NANOS) {
+      return;
+    }
+    askedNanos.put(group, nowNanos);
     changing.add(group);
     var _ =
         nodes

@@ -3,6 +3,7 @@ package dev.flotilla.control.move;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
@@ -45,7 +46,7 @@ public final class Mover {
   private final SortedSet<Integer> resting = new TreeSet<>();
 
   /** The ring is computed once for each set of groups. */
-  private Map<Integer, GroupSpec> ringOf = new TreeMap<>();
+  private List<RingGroup> ringOf = List.of();
 
   private @Nullable SlotTable ring;
   private long firstRevision;
@@ -112,8 +113,9 @@ public final class Mover {
   }
 
   private SlotTable ring(ClusterState state) {
-    if (ring == null || !ringOf.equals(state.specs())) {
-      ringOf = state.specs();
+    List<RingGroup> groups = state.ringGroups();
+    if (ring == null || !ringOf.equals(groups)) {
+      ringOf = groups;
       ring = state.wantedSlots();
     }
     return ring;

@@ -8,6 +8,7 @@ import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -62,14 +63,60 @@ public final class ClusterOperations {
     return change(options, (state, reports) -> new NodeChanges(state).remove(name, reports));
   }
 
-  /** Keeps a node that is being removed. */
+  /** For maintenance: the node loses its leaderships, and is not replaced while it is away. */
+  public CompletableFuture<ChangeResult> pauseNode(String name, ChangeOptions options) {
+    return change(options, (state, _) -> new NodeChanges(requirePlanner(state)).pause(name));
+  }
+
+  /** Ends a node's pause, or keeps a node that is being removed. */
   public CompletableFuture<ChangeResult> resumeNode(String name, ChangeOptions options) {
     return change(options, (state, _) -> new NodeChanges(state).resume(name));
   }
 
+  /** What the planner does and waits for. */
+  public CompletableFuture<PlacementReport> placement() {
+    return store
+        .read()
+        .thenApply(ClusterOperations::requireLevel)
+        .thenCompose(
+            state -> report(state, new ChangeResult("", false, false, 0, 0, 0, List.of())));
+  }
+
+  public CompletableFuture<PlacementReport> pausePlacement(boolean paused, boolean dryRun) {
+    return changePlacement(dryRun, changes -> changes.pause(paused));
+  }
+
+  /**
+   * @param settings as operators write them
+   */
+  public CompletableFuture<PlacementReport> setPlacement(
+      Map<String, String> settings, boolean dryRun) {
+    return changePlacement(dryRun, changes -> changes.set(settings));
+  }
+
+  public CompletableFuture<PlacementReport> pinGroup(String name, boolean pinned, boolean dryRun) {
+    return changePlacement(dryRun, changes -> changes.pin(name, pinned));
+  }
+
+  private CompletableFuture<PlacementReport> changePlacement(
+      boolean dryRun, Function<PlacementChanges, Decision> decide) {
+    return decided(
+            1,
+            dryRun,
+            state ->
+                CompletableFuture.completedFuture(
+                    decide.apply(new PlacementChanges(requirePlanner(state)))))
+        .thenCompose(decision -> report(decision.change().result(), decision.result(dryRun)));
+  }
+
+  private CompletableFuture<PlacementReport> report(ClusterState state, ChangeResult change) {
+    return NodeReports.ask(state, nodes)
+        .thenApply(reports -> PlacementReport.of(state, reports, wallMillis.getAsLong(), change));
+  }
+
   /** Records a node that has started. Writes nothing when it is recorded so already. */
   public CompletableFuture<Void> register(NodeSpec node) {
-    return attempt(
+    return decided(
             1,
             false,
             state ->
@@ -88,33 +135,45 @@ public final class ClusterOperations {
 
   private CompletableFuture<ChangeResult> change(
       ChangeOptions options, BiFunction<ClusterState, NodeReports, Decision> decide) {
-    return attempt(
-        1,
-        options.dryRun(),
-        state -> NodeReports.ask(state, nodes).thenApply(reports -> decide.apply(state, reports)));
+    return decided(
+            1,
+            options.dryRun(),
+            state ->
+                NodeReports.ask(state, nodes).thenApply(reports -> decide.apply(state, reports)))
+        .thenApply(decision -> decision.result(options.dryRun()));
   }
 
-  private CompletableFuture<ChangeResult> attempt(
+  /** Completes with the decision that was stored, or would be. */
+  private CompletableFuture<Decision> decided(
       int number, boolean dryRun, Function<ClusterState, CompletableFuture<Decision>> decide) {
     return store
         .read()
         .thenCompose(state -> decide.apply(requireLevel(state)))
         .thenCompose(decision -> {
           if (dryRun || decision.change().isEmpty()) {
-            return CompletableFuture.completedFuture(decision.result(dryRun));
+            return CompletableFuture.completedFuture(decision);
           }
           return store
               .commit(decision.change())
               .thenCompose(revision -> {
                 if (revision.isPresent()) {
-                  return CompletableFuture.completedFuture(decision.result(false));
+                  return CompletableFuture.completedFuture(decision);
                 }
                 if (number == MAX_ATTEMPTS) {
                   throw new MetaException(false, "other changes keep coming between; try again");
                 }
-                return attempt(number + 1, false, decide);
+                return decided(number + 1, false, decide);
               });
         });
+  }
+
+  private static ClusterState requirePlanner(ClusterState state) {
+    if (state.level() < Levels.V0_3) {
+      throw RefusedChange.conflict(
+          "The cluster can still go back to 0.2, so it repairs and balances nothing by itself. Once"
+              + " all processes are upgraded, run flotilla upgrade finalize.");
+    }
+    return state;
   }
 
   private static ClusterState requireLevel(ClusterState state) {

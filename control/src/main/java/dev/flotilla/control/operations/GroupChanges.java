@@ -2,7 +2,7 @@ package dev.flotilla.control.operations;
 
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.NodeReports;
-import dev.flotilla.control.placement.NodeChoice;
+import dev.flotilla.control.planner.NodeChoice;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
@@ -19,6 +19,7 @@ import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -73,6 +74,7 @@ final class GroupChanges {
             .setName(wanted.name())
             .setKind(kind)
             .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, wanted.weight()) : 0)
+            .setPinned(!wanted.nodes().isEmpty() && state.level() >= Levels.V0_3)
             .setState(GroupState.GROUP_STATE_FOUNDING);
     Members.Builder members = Members.newBuilder();
     for (NodeSpec node : nodes) {
@@ -120,7 +122,12 @@ final class GroupChanges {
     if (!draining) {
       return decide(spec.getName() + " is there already.", List.of());
     }
-    change.put(spec.toBuilder().setState(GroupState.GROUP_STATE_ACTIVE).setWeight(weight).build());
+    change.put(
+        spec.toBuilder()
+            .setState(GroupState.GROUP_STATE_ACTIVE)
+            .setWeight(weight)
+            .clearShare()
+            .build());
     return decide("Keep %s, which was being removed.".formatted(spec.getName()), List.of());
   }
 
@@ -129,7 +136,7 @@ final class GroupChanges {
         && state.specs().values().stream().anyMatch(spec -> spec.getName().equals(name))) {
       return decide(name + " is removed already.", List.of());
     }
-    GroupSpec spec = find(name);
+    GroupSpec spec = Names.findGroup(state, name);
     if (isMeta(spec)) {
       throw RefusedChange.conflict("meta holds the layout of the cluster, and cannot be removed.");
     }
@@ -150,7 +157,11 @@ final class GroupChanges {
     }
     if (founding || spec.getKind() == GroupKind.GROUP_KIND_MVCC) {
       change.put(
-          spec.toBuilder().setState(GroupState.GROUP_STATE_REMOVED).clearReplicaMove().build());
+          spec.toBuilder()
+              .setState(GroupState.GROUP_STATE_REMOVED)
+              .clearReplicaMove()
+              .clearLeaderMove()
+              .build());
       change.delete(StateKeys.GROUPS + spec.getId());
     } else {
       change.put(spec.toBuilder().setState(GroupState.GROUP_STATE_DRAINING).build());
@@ -159,7 +170,7 @@ final class GroupChanges {
   }
 
   Decision weigh(String name, int weight) {
-    GroupSpec spec = find(name);
+    GroupSpec spec = Names.findGroup(state, name);
     checkWeight(spec.getKind(), weight);
     if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {
       throw RefusedChange.conflict(
@@ -169,7 +180,7 @@ final class GroupChanges {
     if (weight == spec.getWeight()) {
       return decide("%s has the weight %s already.".formatted(name, weight), List.of());
     }
-    change.put(spec.toBuilder().setWeight(weight).build());
+    change.put(spec.toBuilder().setWeight(weight).clearShare().build());
     return decide(
         "Change the weight of %s from %s to %s.".formatted(name, spec.getWeight(), weight),
         List.of());
@@ -251,12 +262,12 @@ final class GroupChanges {
             .mapToInt(spec -> voters(spec))
             .min()
             .orElse(3);
-    NodeChoice choice = new NodeChoice(state);
+    NodeChoice choice = new NodeChoice(state, reports);
     SortedMap<Integer, NodeSpec> chosen = new TreeMap<>();
     while (chosen.size() < count) {
       NodeSpec next =
           choice
-              .next(chosen.keySet(), node -> isUp(node) && hasRoom(node))
+              .next(chosen.keySet(), 0)
               .orElseThrow(() ->
                   RefusedChange.conflict(
                       ("A group needs %s nodes, but only %s answer, have disk space and are not"
@@ -341,14 +352,6 @@ final class GroupChanges {
         || reports.nodes().values().stream()
             .flatMap(node -> node.getReplicasList().stream())
             .anyMatch(replica -> replica.getGroup() == id && replica.getVotersCount() > 0);
-  }
-
-  private GroupSpec find(String name) {
-    Names.check(name);
-    return state
-        .groupNamed(name)
-        .orElseThrow(() ->
-            RefusedChange.notFound("There is no group %s. See: flotilla groups".formatted(name)));
   }
 
   private static void checkWeight(GroupKind kind, int weight) {

@@ -4,6 +4,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
@@ -21,6 +22,14 @@ final class Names {
     }
   }
 
+  static GroupSpec findGroup(ClusterState state, String name) {
+    check(name);
+    return state
+        .groupNamed(name)
+        .orElseThrow(() ->
+            RefusedChange.notFound("There is no group %s. See: flotilla groups".formatted(name)));
+  }
+
   static String ofNode(ClusterState state, int id) {
     NodeSpec node = state.nodes().get(id);
     return node == null ? "n" + id : node.getName();
@@ -30,6 +39,12 @@ final class Names {
     GroupSpec spec = state.specs().get(id);
     GroupLayout group = state.groups().get(id);
     return spec != null ? spec.getName() : group != null ? group.getName() : "g" + id;
+  }
+
+  static String stateOf(NodeSpec node) {
+    return node.getPaused() && node.getState() == NodeState.NODE_STATE_ACTIVE
+        ? "paused"
+        : of(node.getState());
   }
 
   /** {@code GROUP_STATE_ACTIVE} is {@code active}. */

@@ -1,7 +1,7 @@
 package dev.flotilla.control.operations;
 
 import dev.flotilla.control.NodeReports;
-import dev.flotilla.control.placement.NodeChoice;
+import dev.flotilla.control.planner.NodeChoice;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
@@ -12,9 +12,7 @@ import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Decides on changes of the set of nodes. Pure. */
@@ -63,6 +61,7 @@ final class NodeChanges {
     record
         .setAddress(node.getAddress())
         .setHttpAddress(node.getHttpAddress())
+        .setSet(node.getSet())
         .setIncarnation(node.getIncarnation());
     if (!node.getZone().isEmpty()) {
       record.setZone(node.getZone());
@@ -77,12 +76,11 @@ final class NodeChanges {
     }
     NodeSpec node = find(name);
     boolean draining = node.getState() == NodeState.NODE_STATE_DRAINING;
-    NodeChoice choice = new NodeChoice(state);
+    NodeChoice choice = new NodeChoice(state, reports);
     SortedSet<String> targets = new TreeSet<>();
-    SortedMap<Integer, Long> arriving = new TreeMap<>();
     long bytes = 0;
     for (GroupLayout group : state.groups().values()) {
-      SortedSet<Integer> others = NodeChoice.nodesOf(state, group.getId());
+      SortedSet<Integer> others = state.hostsOf(group.getId());
       if (!others.remove(node.getId())) {
         continue;
       }
@@ -94,28 +92,18 @@ final class NodeChanges {
       checkMajority(group, reports);
       NodeSpec target =
           choice
-              .next(
-                  others,
-                  other ->
-                      other.getId() != node.getId()
-                          && reports
-                              .of(other.getId())
-                              .filter(status ->
-                                  NodeChoice.hasRoom(
-                                      status, size + arriving.getOrDefault(other.getId(), 0L)))
-                              .isPresent())
+              .instead(node.getId(), others, size)
               .orElseThrow(() ->
                   RefusedChange.conflict(
                       ("The replica of %s on %s has nowhere to go: no other node answers, has disk"
                               + " space and is not in that group yet. Start another node first.")
                           .formatted(group.getName(), name)));
-      arriving.merge(target.getId(), size, Long::sum);
       targets.add(target.getName());
     }
     if (draining) {
       return new Decision(change, name + " is being removed already.", 0, bytes, List.of());
     }
-    state.specs().values().forEach(group -> checkEarlierRemovals(node, group, reports));
+    state.specs().values().forEach(group -> checkEarlierRemovals(node, group, choice.available()));
     change.requireNoWrites(StateKeys.SPECS);
     change.put(node.toBuilder().setState(NodeState.NODE_STATE_DRAINING).build());
     String summary =
@@ -125,20 +113,36 @@ final class NodeChanges {
     return new Decision(change, summary, 0, bytes, List.copyOf(targets));
   }
 
-  /** Ends the draining of a node. Replicas that have left stay where they are. */
+  /** Tells the planner that the node will be away for a while. */
+  Decision pause(String name) {
+    NodeSpec node = find(name);
+    if (node.getState() == NodeState.NODE_STATE_DRAINING) {
+      throw RefusedChange.conflict(
+          "%1$s is being removed. To keep it: flotilla nodes resume %1$s".formatted(name));
+    }
+    if (node.getPaused()) {
+      return new Decision(change, name + " is paused already.", 0, 0, List.of());
+    }
+    change.put(node.toBuilder().setPaused(true).build());
+    String summary = "Pause %s: its leaderships move, and its replicas are not replaced.";
+    return new Decision(change, summary.formatted(name), 0, 0, List.of());
+  }
+
+  /** Ends the pause or the draining of a node. Replicas that have left do not return at once. */
   Decision resume(String name) {
     NodeSpec node = find(name);
-    if (node.getState() == NodeState.NODE_STATE_ACTIVE) {
+    boolean draining = node.getState() == NodeState.NODE_STATE_DRAINING;
+    if (!draining && !node.getPaused()) {
       return new Decision(change, name + " is active already.", 0, 0, List.of());
     }
-    change.put(node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).build());
-    return new Decision(
-        change, "Keep %s, which was being removed.".formatted(name), 0, 0, List.of());
+    change.put(node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).clearPaused().build());
+    String summary = draining ? "Keep %s, which was being removed." : "End the pause of %s.";
+    return new Decision(change, summary.formatted(name), 0, 0, List.of());
   }
 
   /** Each replica that has yet to leave a draining node needs a target of its own. */
-  private void checkEarlierRemovals(NodeSpec node, GroupSpec group, NodeReports reports) {
-    SortedSet<Integer> hosts = NodeChoice.nodesOf(state, group.getId());
+  private void checkEarlierRemovals(NodeSpec node, GroupSpec group, List<Integer> available) {
+    SortedSet<Integer> hosts = state.hostsOf(group.getId());
     List<String> leaving =
         state.nodes().values().stream()
             .filter(other -> other.getState() == NodeState.NODE_STATE_DRAINING)
@@ -146,12 +150,8 @@ final class NodeChanges {
             .filter(other -> other.getId() != group.getReplicaMove().getFrom())
             .map(NodeSpec::getName)
             .toList();
-    List<NodeSpec> spare =
-        state.nodes().values().stream()
-            .filter(other -> NodeChoice.takesReplicas(other) && reports.answers(other.getId()))
-            .filter(other -> !hosts.contains(other.getId()))
-            .toList();
-    boolean competes = hosts.contains(node.getId()) || spare.contains(node);
+    List<Integer> spare = available.stream().filter(other -> !hosts.contains(other)).toList();
+    boolean competes = hosts.contains(node.getId()) || spare.contains(node.getId());
     if (competes && !leaving.isEmpty() && spare.size() <= leaving.size()) {
       throw RefusedChange.conflict(
           "%s is being removed, and without %s too few nodes are left for %s. Start another node first."

@@ -3,7 +3,6 @@ package dev.flotilla.control.operations;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.HealthView;
-import dev.flotilla.control.placement.NodeChoice;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -49,7 +48,7 @@ public record Overview(
       @Nullable String leader) {}
 
   /**
-   * @param state {@code active} or {@code draining}
+   * @param state {@code active}, {@code paused} or {@code draining}
    * @param groups those that it has a replica of
    * @param health null in the answer of a balancer of release 0.2
    */
@@ -143,10 +142,10 @@ public record Overview(
         spec == null && reports.answers(id) ? status.getName() : Names.ofNode(state, id),
         spec == null ? state.addresses().getOrDefault(id, "") : spec.getAddress(),
         spec == null ? "" : spec.getZone(),
-        spec == null ? "active" : Names.of(spec.getState()),
+        spec == null ? "active" : Names.stateOf(spec),
         reports.answers(id),
         state.groups().values().stream()
-            .filter(group -> NodeChoice.nodesOf(state, group.getId()).contains(id))
+            .filter(group -> state.hostsOf(group.getId()).contains(id))
             .map(GroupLayout::getName)
             .toList(),
         (int)

@@ -20,9 +20,9 @@ import java.util.stream.IntStream;
  * <p>All balancers and launchers must compute the same placement, so it is a fixed format:
  *
  * <ul>
- *   <li>A group has {@code 256 x weight} virtual nodes. The position of number {@code i}, from 0,
- *       is the XXH3-64 (seed 0) of the UTF-8 bytes of {@code name#i}, with the number in decimal:
- *       {@code g1#0}, {@code g1#1}, ...
+ *   <li>A group has {@code 256 x weight} virtual nodes, unless {@code meta} records another number.
+ *       The position of number {@code i}, from 0, is the XXH3-64 (seed 0) of the UTF-8 bytes of
+ *       {@code name#i}, with the number in decimal: {@code g1#0}, {@code g1#1}, ...
  *   <li>The position of a slot is the XXH3-64 (seed 0) of its number in decimal ASCII digits:
  *       {@code 0} ... {@code 16383}.
  *   <li>Positions are compared as unsigned numbers. A slot belongs to the first virtual node at or
@@ -47,7 +47,7 @@ public final class Ring {
     }
     requireDistinct(groups);
     for (RingGroup group : groups) {
-      int count = VIRTUAL_NODES_PER_WEIGHT * group.weight();
+      int count = group.points() > 0 ? group.points() : VIRTUAL_NODES_PER_WEIGHT * group.weight();
       for (int i = 0; i < count; i++) {
         owners.merge(hash(group.name() + '#' + i), group.id(), Math::min);
       }

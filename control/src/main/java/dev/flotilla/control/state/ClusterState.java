@@ -16,6 +16,7 @@ import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.Placement;
 import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.health.v1.HealthMark;
@@ -25,7 +26,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -137,6 +140,11 @@ public final class ClusterState {
     return record(StateKeys.SETTINGS, Settings.parser()).orElse(Settings.getDefaultInstance());
   }
 
+  /** The planner's settings. Empty below level 4. */
+  public Placement placement() {
+    return record(StateKeys.PLACEMENT, Placement.parser()).orElse(Placement.getDefaultInstance());
+  }
+
   public Optional<Resharding> resharding() {
     return record(StateKeys.RESHARDING, Resharding.parser());
   }
@@ -202,6 +210,17 @@ public final class ClusterState {
     return layout == null ? List.of() : layout.getMembers().getMembersList();
   }
 
+  /** The nodes that have a replica of the group, or are about to get one. */
+  public SortedSet<Integer> hostsOf(int group) {
+    SortedSet<Integer> hosts = new TreeSet<>();
+    members(group).forEach(member -> hosts.add(member.getNode()));
+    GroupSpec spec = specs.get(group);
+    if (spec != null && spec.hasReplicaMove()) {
+      hosts.add(spec.getReplicaMove().getTo());
+    }
+    return hosts;
+  }
+
   /** The gRPC addresses of all nodes that are registered or are members of a group, by id. */
   public SortedMap<Integer, String> addresses() {
     SortedMap<Integer, String> addresses =
@@ -238,12 +257,22 @@ public final class ClusterState {
   }
 
   private SlotTable ring(Predicate<GroupSpec> onRing) {
-    List<RingGroup> ring =
-        specs.values().stream()
-            .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV && spec.getWeight() > 0)
-            .filter(onRing)
-            .map(spec -> new RingGroup(spec.getId(), spec.getName(), spec.getWeight()))
-            .toList();
+    List<RingGroup> ring = ringGroups(onRing);
     return ring.isEmpty() ? slots : Ring.table(ring, slots.epoch());
+  }
+
+  /** All that {@link #wantedSlots} depends on. */
+  public List<RingGroup> ringGroups() {
+    return ringGroups(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);
+  }
+
+  private List<RingGroup> ringGroups(Predicate<GroupSpec> onRing) {
+    return specs.values().stream()
+        .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV && spec.getWeight() > 0)
+        .filter(onRing)
+        .map(spec ->
+            new RingGroup(
+                spec.getId(), spec.getName(), spec.getWeight(), spec.getShare().getPoints()))
+        .toList();
   }
 }

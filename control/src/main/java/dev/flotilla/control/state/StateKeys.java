@@ -10,6 +10,7 @@ public final class StateKeys {
   public static final String SETTINGS = PREFIX + "settings";
   public static final String RESTART = PREFIX + "restart";
   public static final String RESHARDING = PREFIX + "resharding";
+  public static final String PLACEMENT = PREFIX + "placement";
 
   /** Hexadecimal digits. Only a restored cluster has it. */
   public static final String GENERATION = PREFIX + "generation";

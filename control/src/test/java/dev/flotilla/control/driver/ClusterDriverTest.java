@@ -8,6 +8,7 @@ import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.proto.control.v1.GroupState;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +43,8 @@ class ClusterDriverTest {
             cluster,
             cluster.environment(),
             cluster.executor(),
-            new MoveOptions(cluster::millis));
+            new MoveOptions(cluster::millis),
+            PlacementOptions.PAUSED);
     cluster.followers.add(driver::update);
     driver.update(cluster.state);
     return driver;
@@ -113,8 +115,8 @@ class ClusterDriverTest {
     drive();
     cluster.operations.removeNode("n1", NOW).join();
     cluster.pass(A_WHILE);
-    assertThat(cluster.nodesOf("g1")).containsExactly(2, 3, 4);
-    assertThat(cluster.nodesOf("meta")).containsExactly(2, 3, 5);
+    assertThat(cluster.nodesOf("meta")).containsExactly(2, 3, 4);
+    assertThat(cluster.nodesOf("g1")).containsExactly(2, 3, 5);
     assertThat(cluster.state.nodeNamed("n1")).isEmpty();
     assertThat(cluster.operations.overview().join().progress().done()).isTrue();
   }
@@ -127,7 +129,7 @@ class ClusterDriverTest {
     cluster.pass(A_WHILE);
     assertThat(cluster.state.specs().get(2).getReplicaMove().getTo()).isEqualTo(1);
     assertThat(cluster.memberChanges).isEmpty();
-    cluster.pass(Duration.ofNanos(ReplicaMoves.SILENT_TARGET_NANOS));
+    cluster.pass(PlacementSettings.DEFAULT.targetTimeout());
     assertThat(cluster.nodesOf("g2")).containsExactly(2, 5, 6);
     assertThat(cluster.state.nodeNamed("n4")).isEmpty();
   }

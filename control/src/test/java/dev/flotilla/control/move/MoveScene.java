@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.driver.ClusterDriver;
+import dev.flotilla.control.driver.PlacementOptions;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
@@ -126,7 +127,8 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   ClusterDriver drive() {
     MoveOptions options = new MoveOptions(cluster::millis, settings, this);
     ClusterDriver driver =
-        new ClusterDriver(this, this, cluster, environment, cluster.executor(), options);
+        new ClusterDriver(
+            this, this, cluster, environment, cluster.executor(), options, PlacementOptions.PAUSED);
     cluster.followers.add(state -> later(latencyMicros(), () -> driver.update(state)));
     driver.update(cluster.state);
     return driver;

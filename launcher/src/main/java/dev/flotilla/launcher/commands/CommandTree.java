@@ -33,6 +33,7 @@ import dev.flotilla.launcher.restart.RestartCommand;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.launcher.topology.GroupsCommand;
 import dev.flotilla.launcher.topology.NodesCommand;
+import dev.flotilla.launcher.topology.PlacementCommand;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.json.Json;
@@ -61,7 +62,7 @@ public final class CommandTree {
           """
           up start stop restart logs node init balancer
           get set delete scan cas incr batch lock elect watch export import
-          status watch-cluster health step-down verify demo completion groups nodes members upgrade access cert
+          status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
               .split("\\s+"));
@@ -126,6 +127,7 @@ public final class CommandTree {
       case "completion" -> withHelp(annotated(new CompletionCommand(terminal)));
       case "groups" -> withHelp(annotated(new GroupsCommand(terminal)));
       case "nodes" -> withHelp(annotated(new NodesCommand(terminal)));
+      case "placement" -> withHelp(annotated(new PlacementCommand(terminal)));
       case "members" -> withHelp(annotated(new MembersCommand(terminal)));
       case "access" -> withHelp(annotated(new AccessCommand(terminal)));
       case "cert" -> withHelp(annotated(new CertCommand(terminal)));

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.options;
 
-import dev.flotilla.server.config.Units;
+import dev.flotilla.text.Units;
 import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.topology;
 
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.launcher.data.ClientOptions;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Table;
@@ -16,13 +17,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "nodes",
     description = {
-      "Lists the nodes with their health, and removes them while the cluster serves.",
+      "Lists the nodes with their health, and pauses or removes them.",
       "A new node registers itself when it starts: see flotilla node --help."
     },
     commandListHeading = "%nTo change them:%n",
     footer = {
       "  flotilla nodes remove n3     moves its replicas to other nodes first",
-      "  flotilla nodes resume n3     keeps it after all"
+      "  flotilla nodes pause n3      it may be down for long without being replaced",
+      "  flotilla nodes resume n3     ends the pause, or the removal"
     })
 public final class NodesCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -100,7 +102,32 @@ public final class NodesCommand implements Callable<Integer> {
             overview -> find(overview, name).isEmpty());
   }
 
-  @Command(name = "resume", description = "Keeps a node that is being removed.")
+  @Command(
+      name = "pause",
+      description = "For maintenance: moves a node's leaderships, and keeps its replicas for it.")
+  int pause(
+      @Mixin ClientOptions options,
+      @Mixin ChangeFlags flags,
+      @Parameters(paramLabel = "NAME", description = "The node's name.") String name)
+      throws InterruptedException {
+    TopologyApi api = new TopologyApi(options.client());
+    return new ChangeDisplay(terminal, api)
+        .show(
+            api.pauseNode(name, flags.options()),
+            flags,
+            options,
+            _ -> !isLosingLeaders(api.placement(), name),
+            overview -> find(overview, name).filter(it -> it.state().equals("paused")).isPresent());
+  }
+
+  /** A leadership that has nowhere to go stays; the node hands it on when it stops. */
+  private static boolean isLosingLeaders(PlacementReport placement, String name) {
+    return placement.steps().stream()
+        .filter(step -> step.rule().equals("evacuate") && name.equals(step.from()))
+        .anyMatch(step -> step.waitsFor().isEmpty());
+  }
+
+  @Command(name = "resume", description = "Ends a pause, or keeps a node that is being removed.")
   int resume(
       @Mixin ClientOptions options,
       @Mixin ChangeFlags flags,

@@ -4,6 +4,7 @@ import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.launcher.data.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.json.Json;
@@ -13,10 +14,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
 
-/** {@code /api/groups} and {@code /api/nodes} of a balancer. */
+/** {@code /api/groups}, {@code /api/nodes} and {@code /api/placement} of a balancer. */
 public final class TopologyApi {
   private static final String GROUPS = "/api/groups";
   private static final String NODES = "/api/nodes";
+  private static final String PLACEMENT = "/api/placement";
 
   private final HttpApi http;
 
@@ -54,6 +56,29 @@ public final class TopologyApi {
   public ChangeResult resumeNode(String name, ChangeOptions options) {
     return read(
         http.send("POST", path(NODES, name) + "/resume" + query(options)), ChangeResult.class);
+  }
+
+  public ChangeResult pauseNode(String name, ChangeOptions options) {
+    return read(
+        http.send("POST", path(NODES, name) + "/pause" + query(options)), ChangeResult.class);
+  }
+
+  public PlacementReport placement() {
+    return read(http.send("GET", PLACEMENT), PlacementReport.class);
+  }
+
+  public PlacementReport pausePlacement(boolean paused, boolean dryRun) {
+    String path = PLACEMENT + (paused ? "/pause" : "/resume") + "?dry-run=" + dryRun;
+    return read(http.send("POST", path), PlacementReport.class);
+  }
+
+  public PlacementReport setPlacement(Map<String, String> settings, boolean dryRun) {
+    return read(http.post(PLACEMENT + "?dry-run=" + dryRun, settings), PlacementReport.class);
+  }
+
+  public PlacementReport pinGroup(String name, boolean pinned, boolean dryRun) {
+    String path = path(PLACEMENT + "/pinned", name) + "?dry-run=" + dryRun;
+    return read(http.send(pinned ? "PUT" : "DELETE", path), PlacementReport.class);
   }
 
   private static String path(String collection, String name) {

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.server.config.Tuning;
-import dev.flotilla.server.config.Units;
+import dev.flotilla.text.Units;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ final class ConfigurationPageTest {
       Object values = section.getAccessor().invoke(Tuning.DEFAULT);
       for (RecordComponent key : section.getType().getRecordComponents()) {
         String name = section.getName() + "." + kebab(key.getName());
-        Object value = key.getAccessor().invoke(values);
+        Object value = values == null ? null : key.getAccessor().invoke(values);
         if (value == null) {
           assertThat(Files.readString(PAGE))
               .contains("| `" + name + "` |"); // with a default in words

@@ -107,6 +107,8 @@ final class TestCluster implements AutoCloseable {
     builder.environment().put("FLOTILLA_PREPARED", "1");
     builder.environment().put("FLOTILLA_START_CACHE", "off");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    // Tests choose nodes by what they lead and host. One that wants the planner resumes it.
+    builder.environment().put("FLOTILLA_PLACEMENT_PAUSED", "true");
     builder.redirectErrorStream(true);
     builder.redirectOutput(output.toFile());
     return builder;

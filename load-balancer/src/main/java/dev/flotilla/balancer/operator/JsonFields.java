@@ -2,7 +2,9 @@ package dev.flotilla.balancer.operator;
 
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
@@ -44,6 +46,17 @@ final class JsonFields {
     return has(name, isTexts, "a list of strings")
         ? object.get(name).valueStream().map(JsonNode::asString).toList()
         : List.of();
+  }
+
+  /** All fields as text, for settings that are checked as an operator would write them. */
+  Map<String, String> scalars() {
+    Map<String, String> fields = new LinkedHashMap<>();
+    for (String name : object.propertyNames()) {
+      if (has(name, JsonNode::isValueNode, "a string, a number or a boolean")) {
+        fields.put(name, object.get(name).asString());
+      }
+    }
+    return fields;
   }
 
   private boolean has(String name, Predicate<JsonNode> type, String expected) {

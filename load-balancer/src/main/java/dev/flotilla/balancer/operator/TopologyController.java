@@ -14,11 +14,16 @@ import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.control.planner.PlacementSettings;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -27,8 +32,8 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Lists, adds and removes groups and nodes. A change is answered once the wanted state is stored;
- * the lists show its progress.
+ * Lists, adds and removes groups and nodes, and controls the planner. A change is answered once the
+ * wanted state is stored; the lists show its progress.
  */
 @RestController
 public final class TopologyController {
@@ -93,6 +98,15 @@ public final class TopologyController {
         options -> operations().removeNode(name, options));
   }
 
+  @PostMapping("/api/nodes/{name}/pause")
+  ChangeResult pauseNode(@PathVariable("name") String name, WebRequest request) {
+    return change(
+        request,
+        OPTIONS,
+        "nodes pause " + JsonBody.shortened(name),
+        options -> operations().pauseNode(name, options));
+  }
+
   @PostMapping("/api/nodes/{name}/resume")
   ChangeResult resumeNode(@PathVariable("name") String name, WebRequest request) {
     return change(
@@ -102,15 +116,78 @@ public final class TopologyController {
         options -> operations().resumeNode(name, options));
   }
 
-  /**
-   * @param parameters those that the query may have
-   * @param text the change as the audit log names it
-   */
+  @GetMapping("/api/placement")
+  PlacementReport placement(WebRequest request) {
+    var _ = QueryString.parse(request.query(), Set.of());
+    return await(operations().placement());
+  }
+
+  @PostMapping("/api/placement/pause")
+  PlacementReport pausePlacement(WebRequest request) {
+    return place(request, "pause", dryRun -> operations().pausePlacement(true, dryRun));
+  }
+
+  @PostMapping("/api/placement/resume")
+  PlacementReport resumePlacement(WebRequest request) {
+    return place(request, "resume", dryRun -> operations().pausePlacement(false, dryRun));
+  }
+
+  @PostMapping("/api/placement")
+  PlacementReport setPlacement(WebRequest request) {
+    Changes.requireJson(request);
+    Map<String, String> settings =
+        new JsonFields(request.body(), PlacementSettings.DEFAULT.all().keySet()).scalars();
+    String text =
+        settings.entrySet().stream()
+            .map(each -> each.getKey() + "=" + JsonBody.shortened(each.getValue()))
+            .collect(Collectors.joining(" ", "set ", ""));
+    return place(request, text, dryRun -> operations().setPlacement(settings, dryRun));
+  }
+
+  @PutMapping("/api/placement/pinned/{name}")
+  PlacementReport pin(@PathVariable("name") String name, WebRequest request) {
+    String text = "pin " + JsonBody.shortened(name);
+    return place(request, text, dryRun -> operations().pinGroup(name, true, dryRun));
+  }
+
+  @DeleteMapping("/api/placement/pinned/{name}")
+  PlacementReport unpin(@PathVariable("name") String name, WebRequest request) {
+    String text = "unpin " + JsonBody.shortened(name);
+    return place(request, text, dryRun -> operations().pinGroup(name, false, dryRun));
+  }
+
+  private PlacementReport place(
+      WebRequest request,
+      String text,
+      Function<Boolean, CompletableFuture<PlacementReport>> change) {
+    return audited(
+        request,
+        Set.of("dry-run"),
+        "placement " + text,
+        options -> change.apply(options.dryRun()),
+        PlacementReport::summary,
+        PlacementReport::changed);
+  }
+
   private ChangeResult change(
       WebRequest request,
       Set<String> parameters,
       String text,
       Function<ChangeOptions, CompletableFuture<ChangeResult>> change) {
+    return audited(request, parameters, text, change, ChangeResult::summary, ChangeResult::changed);
+  }
+
+  /**
+   * @param parameters those that the query may have
+   * @param text the change as the audit log names it
+   */
+  private <R> R audited(
+      WebRequest request,
+      Set<String> parameters,
+      String text,
+      Function<ChangeOptions, CompletableFuture<R>> change,
+      Function<R, String> summary,
+      Predicate<R> changed) {
     QueryString query = QueryString.parse(request.query(), parameters);
     ChangeOptions options = new ChangeOptions(query.flag("dry-run"), query.flag("force"));
     if (options.dryRun()) {
@@ -118,16 +195,16 @@ public final class TopologyController {
     }
     Changes.requireAudit(gate);
     String audited = text + (options.force() ? " --force" : "");
-    ChangeResult result;
+    R result;
     try {
       result = await(change.apply(options));
     } catch (HttpProblem problem) {
       gate.audit().admin(request.caller(), audited, problem.detail());
       throw problem;
     }
-    gate.audit().admin(request.caller(), audited, result.summary());
-    if (result.changed()) {
-      operator.watch().report(Kind.TOPOLOGY, Severity.INFO, null, null, result.summary());
+    gate.audit().admin(request.caller(), audited, summary.apply(result));
+    if (changed.test(result)) {
+      operator.watch().report(Kind.TOPOLOGY, Severity.INFO, null, null, summary.apply(result));
     }
     return result;
   }

@@ -47,6 +47,13 @@ final class AccessTable {
           rule("GET", "/api/nodes", OBSERVE, 0),
           rule("DELETE", "/api/nodes/{name}", OPERATE, 0),
           rule("POST", "/api/nodes/{name}/resume", OPERATE, 0),
+          rule("POST", "/api/nodes/{name}/pause", OPERATE, 0),
+          rule("GET", "/api/placement", OBSERVE, 0),
+          rule("POST", "/api/placement", OPERATE, SMALL_BODY),
+          rule("POST", "/api/placement/pause", OPERATE, 0),
+          rule("POST", "/api/placement/resume", OPERATE, 0),
+          rule("PUT", "/api/placement/pinned/{name}", OPERATE, 0),
+          rule("DELETE", "/api/placement/pinned/{name}", OPERATE, 0),
           rule("GET", "/api/access", ADMIN, 0),
           rule("POST", "/api/access", ADMIN, LARGE_BODY));
 

@@ -778,7 +778,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/nodes/{name}/resume:
     post:
-      summary: Keep a node that is being removed
+      summary: End a node's pause, or keep a node that is being removed
       operationId: resumeNode
       tags: [Cluster]
       parameters:
@@ -787,6 +787,88 @@ paths:
         - $ref: "#/components/parameters/Force"
       responses:
         "200": {$ref: "#/components/responses/Changed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/nodes/{name}/pause:
+    post:
+      summary: Move a node's leaderships, and keep its replicas while it is away
+      operationId: pauseNode
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+        - $ref: "#/components/parameters/DryRun"
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/placement:
+    get:
+      summary: What the planner does and waits for, and its settings
+      operationId: getPlacement
+      tags: [Cluster]
+      responses:
+        "200": {$ref: "#/components/responses/Placement"}
+        default: {$ref: "#/components/responses/NoLeader"}
+    post:
+      summary: Change settings of the planner
+      operationId: setPlacement
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/DryRun"
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {title: PlacementSettings, type: object, additionalProperties: {type: string}, example: {dead-after: 5m}}}
+      responses:
+        "200": {$ref: "#/components/responses/Placement"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/placement/pause:
+    post:
+      summary: Start no more steps, except for drains
+      operationId: pausePlacement
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/DryRun"
+      responses:
+        "200": {$ref: "#/components/responses/Placement"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/placement/resume:
+    post:
+      summary: End the planner's pause
+      operationId: resumePlacement
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/DryRun"
+      responses:
+        "200": {$ref: "#/components/responses/Placement"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/placement/pinned/{name}:
+    put:
+      summary: Keep a group on its nodes, except for repairs and drains
+      operationId: pinGroup
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+        - $ref: "#/components/parameters/DryRun"
+      responses:
+        "200": {$ref: "#/components/responses/Placement"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+    delete:
+      summary: Let the planner move a group's replicas again
+      operationId: unpinGroup
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+        - $ref: "#/components/parameters/DryRun"
+      responses:
+        "200": {$ref: "#/components/responses/Placement"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NoSuchName"}
         default: {$ref: "#/components/responses/ChangeFailed"}
@@ -998,6 +1080,9 @@ components:
     Changed:
       description: The wanted state is stored, or would be. `progress` of GET /api/groups says when it is reached.
       content: {application/json: {schema: {$ref: "#/components/schemas/ChangeResult"}}}
+    Placement:
+      description: The plan after the change, or as it would be.
+      content: {application/json: {schema: {$ref: "#/components/schemas/PlacementReport"}}}
     NoSuchName: {description: There is no group or node of this name., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeRefused: {description: The change could not finish; `detail` says why. Nothing was changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeFailed: {description: "Not confirmed; `outcome` says whether it may be stored. Every change may be repeated.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -1050,6 +1135,32 @@ components:
         bytes: {type: integer, format: int64, description: An estimate.}
         seconds: {type: integer, format: int64, description: An estimate.}
         nodes: {type: array, items: {type: string}, description: Nodes that get new replicas.}
+    PlacementReport:
+      type: object
+      properties:
+        summary: {type: string, description: Of the change; empty when none was asked for.}
+        dryRun: {type: boolean}
+        changed: {type: boolean, description: "False for a dry run, and when the change was wanted already."}
+        paused: {type: boolean}
+        settings: {type: object, additionalProperties: {type: string}}
+        pinned: {type: array, items: {type: string}, description: Groups whose replicas move only for a repair or a drain.}
+        steps:
+          type: array
+          description: "Those that run, then the others by urgency; at most 1,000."
+          items:
+            title: PlacementStep
+            type: object
+            properties:
+              rule: {type: string, enum: [evacuate, repair, drain, spread, share, replicas, leaders]}
+              state: {type: string, enum: [running, starting, waiting]}
+              group: {type: string}
+              from: {type: string, nullable: true, description: A node; null for the rule share.}
+              to: {type: string, nullable: true, description: "A node; null for the rule share, and while none is chosen."}
+              action: {type: string, description: The step in words.}
+              reason: {type: string, description: Why it is wanted.}
+              waitsFor: {type: string, description: Why it may not start; empty unless it waits.}
+              seconds: {type: integer, format: int64, description: For which it has been running.}
+        moreSteps: {type: integer, description: How many were left out.}
     Overview:
       type: object
       properties:
@@ -1082,7 +1193,7 @@ components:
               name: {type: string}
               address: {type: string}
               zone: {type: string}
-              state: {type: string, enum: [active, draining]}
+              state: {type: string, enum: [active, paused, draining]}
               answers: {type: boolean}
               groups: {type: array, items: {type: string}}
               leaders: {type: integer, description: How many groups it leads.}

@@ -65,6 +65,13 @@ final class AccessTableTest {
       PUT /api/groups/{name}/weight log-in no     no     no     no       yes      yes
       GET /api/nodes         log-in no     no     no     yes      yes      yes
       DELETE /api/nodes/{name} log-in no     no     no     no       yes      yes
+      POST /api/nodes/{name}/pause log-in no     no     no     no       yes      yes
+      GET /api/placement     log-in no     no     no     yes      yes      yes
+      POST /api/placement    log-in no     no     no     no       yes      yes
+      POST /api/placement/pause log-in no     no     no     no       yes      yes
+      POST /api/placement/resume log-in no     no     no     no       yes      yes
+      PUT /api/placement/pinned/{name} log-in no     no     no     no       yes      yes
+      DELETE /api/placement/pinned/{name} log-in no     no     no     no       yes      yes
       POST /api/nodes/{name}/resume log-in no     no     no     no       yes      yes
       """;
 

@@ -231,6 +231,13 @@ final class OpenApiTest {
     change("delete /api/groups/{name}", "g3", "");
     change("delete /api/nodes/{name}", "n1", "");
     change("post /api/nodes/{name}/resume", "n1", "");
+    change("post /api/nodes/{name}/pause", "n1", "");
+    note("get /api/placement", API.call("GET", "/api/placement", ""));
+    change("post /api/placement", "", "{\"cooldown\":\"1m\"}");
+    change("post /api/placement/pause", "", "");
+    change("post /api/placement/resume", "", "");
+    change("put /api/placement/pinned/{name}", "g3", "");
+    change("delete /api/placement/pinned/{name}", "g3", "");
     API.operator.silent = true;
     change("delete /api/nodes/{name}", "n2", "");
     API.operator.silent = false;

@@ -65,7 +65,11 @@ final class TopologyApiTest {
           {"POST", "/api/groups", "{'name':'g4'}"},
           {"PUT", "/api/groups/g1/weight", "{'weight':3}"},
           {"DELETE", "/api/groups/g2", ""},
-          {"DELETE", "/api/nodes/n1", ""}
+          {"DELETE", "/api/nodes/n1", ""},
+          {"POST", "/api/nodes/n1/pause", ""},
+          {"POST", "/api/placement", "{'dead-after':'1m'}"},
+          {"POST", "/api/placement/pause", ""},
+          {"PUT", "/api/placement/pinned/g1", ""}
         }) {
       JsonNode result = json(200, change[0], change[1] + "?dry-run=true", change[2]);
       assertThat(result.path("dryRun").asBoolean()).isTrue();
@@ -85,6 +89,43 @@ final class TopologyApiTest {
     json(200, "POST", "/api/nodes/n1/resume", "");
     assertThat(json(200, "GET", "/api/nodes", "").at("/nodes/0/state").asString())
         .isEqualTo("active");
+  }
+
+  @Test
+  void thePlannerIsPausedAndSetAndThatIsAudited() {
+    assertThat(json(200, "POST", "/api/placement/pause", "").path("changed").asBoolean()).isTrue();
+    assertThat(json(200, "POST", "/api/placement/pause", "").path("changed").asBoolean()).isFalse();
+    json(200, "POST", "/api/placement", "{'dead-after':'5m','max-moves':2}");
+    json(200, "PUT", "/api/placement/pinned/g2", "");
+
+    JsonNode placement = json(200, "GET", "/api/placement", "");
+    assertThat(placement.path("paused").asBoolean()).isTrue();
+    assertThat(placement.at("/settings/dead-after").asString()).isEqualTo("5m");
+    assertThat(placement.at("/settings/max-moves").asString()).isEqualTo("2");
+    assertThat(placement.path("pinned").toString()).isEqualTo("[\"g2\"]");
+    for (String text :
+        new String[] {"placement pause", "placement set dead-after=5m max-moves=2"}) {
+      await().until(() -> API.audit.stream().anyMatch(line -> line.contains(text)));
+    }
+  }
+
+  @Test
+  void oneWrongSettingRefusesThemAll() {
+    for (String[] wrong :
+        new String[][] {
+          {"{}", "Name a setting"},
+          {"{'cooldown':'1m','dead-after':'10'}", "dead-after: expected a duration"},
+          {"{'dead-after':'0s'}", "expected a duration"},
+          {"{'dead-after':'999999999999h'}", "at most a year"},
+          {"{'max-disk-percent':101}", "from 1 to 100"},
+          {"{'paused':'yes'}", "true or false"},
+          {"{'cooldown':['1m']}", "must be a string"},
+          {"{'dead-afer':'1m'}", "dead-afer"}
+        }) {
+      assertThat(json(400, "POST", "/api/placement", wrong[0]).path("detail").asString())
+          .contains(wrong[1]);
+    }
+    assertThat(META.state).isSameAs(FOUNDED);
   }
 
   @Test

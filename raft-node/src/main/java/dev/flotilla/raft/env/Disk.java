@@ -44,4 +44,9 @@ public interface Disk {
 
   /** Free space in bytes. */
   long usableBytes() throws IOException;
+
+  /** Used and usable space together, as {@code df} counts it; 0 = unknown. */
+  default long totalBytes() throws IOException {
+    return 0;
+  }
 }

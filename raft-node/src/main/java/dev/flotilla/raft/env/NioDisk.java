@@ -135,6 +135,13 @@ public final class NioDisk implements Disk {
     return Files.getFileStore(root).getUsableSpace();
   }
 
+  @Override
+  public long totalBytes() {
+    // Not through a FileStore, which reads the table of mounts each time.
+    var folder = root.toFile();
+    return folder.getTotalSpace() - folder.getFreeSpace() + folder.getUsableSpace();
+  }
+
   private Path resolveBelowRoot(String path) {
     if (path.isEmpty()) {
       throw new IllegalArgumentException("the disk's own folder cannot be used like this");

@@ -52,6 +52,7 @@ final class StatusReport {
             .setWalBytes(wal.sizeBytes())
             .setFsyncs(wal.syncs())
             .setDiskUsableBytes(context.disk.usableBytes(context.nowNanos))
+            .setDiskTotalBytes(context.disk.totalBytes())
             .setDiskFull(context.disk.isFull(context.nowNanos))
             .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
     context.retention.status(replicas, context.clock).ifPresent(status::setBackup);
@@ -95,6 +96,10 @@ final class StatusReport {
     if (core.sinceLeaderContactNanos() != Long.MAX_VALUE) {
       status.setSinceLeaderContactMillis(core.sinceLeaderContactNanos() / NANOS_PER_MILLI);
     }
+    replica
+        .transfers
+        .sinceAskedNanos()
+        .ifPresent(nanos -> status.setSinceTransferMillis(nanos / NANOS_PER_MILLI));
     if (failure != null) {
       status.setFailure(failure);
     }

@@ -61,6 +61,15 @@ public final class DiskSpaceMonitor {
     return usableBytes;
   }
 
+  /** Used and usable space together; 0 when it is not known. */
+  public long totalBytes() {
+    try {
+      return disk.totalBytes();
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
   /** Whether leaders refuse commands that need room. */
   public boolean isFull(long nowNanos) {
     measure(nowNanos);

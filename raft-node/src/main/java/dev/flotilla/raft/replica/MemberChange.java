@@ -366,6 +366,13 @@ final class MemberChange {
     }
   }
 
+  /** A learner that has died must not hold up the group's next change until the timeout. */
+  void cancelIfWaitingFor(int learner) {
+    if (stage == Stage.CATCHING_UP && learner == addedNode) {
+      end(ChangeStage.CHANGE_STAGE_UNKNOWN, "another request removes node " + learner);
+    }
+  }
+
   /** Ends a change that had no effect. */
   void refuse(String reason) {
     end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, reason);

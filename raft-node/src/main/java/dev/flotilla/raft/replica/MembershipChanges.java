@@ -44,6 +44,9 @@ public final class MembershipChanges {
               + (replica.leader() == 0 ? "" : ", node " + replica.leader() + " does"));
       return;
     }
+    if (before != null && request.hasRemove()) {
+      before.cancelIfWaitingFor(request.getRemove().getNode());
+    }
     if (before != null && !before.hasEnded()) {
       change.refuse("one change at a time: this node is " + before.goal() + " already");
       return;

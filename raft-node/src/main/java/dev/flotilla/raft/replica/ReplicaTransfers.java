@@ -8,6 +8,7 @@ import dev.flotilla.raft.core.RaftOptions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -33,6 +34,8 @@ public final class ReplicaTransfers {
   /** When a leader with a full disk looks for a successor next. */
   private long nextNanos;
 
+  private OptionalLong askedNanos = OptionalLong.empty();
+
   ReplicaTransfers(ReplicaContext context, Replica replica) {
     this.context = context;
     this.replica = replica;
@@ -41,10 +44,18 @@ public final class ReplicaTransfers {
   /** Starts a transfer, or waits for the one in progress. Target 0 is the best follower. */
   public void start(int target, Consumer<TransferEnded> waiter) {
     CoreStatus status = replica.status();
+    askedNanos = OptionalLong.of(context.nowNanos);
     waiting.add(waiter);
     if (!status.transferring()) {
       replica.step(new Input.TransferLeadership(target != 0 ? target : warmSuccessor(status)));
     }
+  }
+
+  /** The time since a transfer was last asked for, so that balancing does not undo it at once. */
+  public OptionalLong sinceAskedNanos() {
+    return askedNanos.isEmpty()
+        ? askedNanos
+        : OptionalLong.of(context.nowNanos - askedNanos.getAsLong());
   }
 
   /** Calls every waiter once. One that is added during the calls waits for the next transfer. */

@@ -64,6 +64,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setFormat(level.format())
         .setLevel(level.level())
         .setGeneration(level.generation())
+        .setHeapBytes(Runtime.getRuntime().maxMemory())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
         .build();

@@ -40,7 +40,8 @@ public record ClusterDocument(
     ClusterConfig.@Nullable Tls tls,
     Timings timings,
     Limits limits,
-    Reads reads) {
+    Reads reads,
+    @Nullable PlacementSection placement) {
   public static final int MAX_ID = 65_535;
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
@@ -100,7 +101,8 @@ public record ClusterDocument(
         config.security().tls(),
         config.tuning().timings(),
         config.tuning().limits(),
-        config.tuning().reads());
+        config.tuning().reads(),
+        config.tuning().placement());
   }
 
   /**
@@ -174,7 +176,8 @@ public record ClusterDocument(
             allNodes,
             balancer,
             new ClusterConfig.Security(admin, insecure, tls),
-            new Tuning(timings, limits, reads));
+            new Tuning(timings, limits, reads, placement));
+    var _ = config.tuning().firstPlacement();
     checkEtcdPorts(config);
     checkAddresses(config);
     return config;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.text.TextFile;
+import dev.flotilla.text.Units;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;

@@ -1,6 +1,7 @@
 package dev.flotilla.server.config;
 
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
+import dev.flotilla.text.Units;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;

@@ -24,7 +24,8 @@ public record PeersDocument(
     ClusterConfig.@Nullable Tls tls,
     Timings timings,
     Limits limits,
-    Reads reads) {
+    Reads reads,
+    @Nullable PlacementSection placement) {
 
   public PeersDocument {
     if (peers.stream().anyMatch(peer -> peer.http != null)) {
@@ -99,7 +100,8 @@ public record PeersDocument(
         tls,
         timings,
         limits,
-        reads);
+        reads,
+        placement);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.flotilla.server.config;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
@@ -10,10 +11,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sections {@code timings}, {@code limits} and {@code reads} of the cluster file. Each
- * component is a key; a {@code long} is a size in bytes, an {@code int} a count.
+ * The sections {@code timings}, {@code limits}, {@code reads} and {@code placement} of the cluster
+ * file. Each component is a key; a {@code long} is a size in bytes, an {@code int} a count.
  */
-public record Tuning(Timings timings, Limits limits, Reads reads) {
+public record Tuning(
+    Timings timings, Limits limits, Reads reads, @Nullable PlacementSection placement) {
   public static final Tuning DEFAULT = ClusterYaml.defaults(Tuning.class);
 
   /** Upper bound for a command's session, condition and framing. */
@@ -106,6 +108,17 @@ public record Tuning(Timings timings, Limits limits, Reads reads) {
         reads.lease,
         timings.leaseMargin.toNanos(),
         base.quiesce());
+  }
+
+  /** What the first driver records in {@code meta}. */
+  public PlacementSettings firstPlacement() {
+    return placement == null ? PlacementSettings.DEFAULT : placement.settings();
+  }
+
+  /** The set of nodes within which the planner moves this node's replicas; empty = none. */
+  public String nodeSet() {
+    String set = placement == null ? null : placement.nodeSet();
+    return set == null ? "" : set;
   }
 
   public WalOptions wal() {

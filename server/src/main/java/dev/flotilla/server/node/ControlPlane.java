@@ -16,7 +16,10 @@ import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.NodeAgent;
+import dev.flotilla.control.driver.PlacementListener;
+import dev.flotilla.control.driver.PlacementOptions;
 import dev.flotilla.control.driver.ReplicaPlan;
+import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.move.MoveSettings;
@@ -26,7 +29,9 @@ import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.server.backup.NodeBackups;
 import dev.flotilla.server.config.ClusterConfig;
@@ -67,6 +72,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final Network network;
   private final UnaryOperator<GroupCalls> faults;
   private final MoveListener moves;
+  private final PlacementListener steps;
   private final CleanupStack resources = new CleanupStack();
   private final Executor serial;
   private final RouterEnvironment environment;
@@ -96,7 +102,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       LayoutFollower known,
       Network network,
       UnaryOperator<GroupCalls> faults,
-      MoveListener moves) {
+      MoveListener moves,
+      PlacementListener steps) {
+    this.steps = steps;
     this.moves = moves;
     this.faults = faults;
     this.file = file;
@@ -115,7 +123,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     serial = serialThread(self.name());
     agent = new NodeAgent(this, metaId(), Set.copyOf(self.joins()), store, environment, serial);
     NodeSpec record =
-        FileLayout.spec(self).toBuilder().setIncarnation(folder.incarnation()).build();
+        FileLayout.spec(self).toBuilder()
+            .setIncarnation(folder.incarnation())
+            .setSet(file.tuning().nodeSet())
+            .build();
     registration = new Registration(record, store, nodes, timer, serial, dismissed);
     known.state().ifPresent(state -> serial.execute(() -> connect(state)));
     resources.add(
@@ -258,6 +269,11 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         });
   }
 
+  @Override
+  public CompletableFuture<?> transfer(TransferLeadershipRequest request) {
+    return AdminAudit.transfer(node.handler(), "planner", request);
+  }
+
   /** If {@code meta} has lost its data, the node's last state is nearer the truth than the file. */
   @Override
   public CompletableFuture<?> found() {
@@ -287,7 +303,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         nodes,
         environment,
         serial,
-        new MoveOptions(System::currentTimeMillis, MoveSettings.DEFAULT, moves));
+        new MoveOptions(System::currentTimeMillis, MoveSettings.DEFAULT, moves),
+        new PlacementOptions(file.tuning().firstPlacement(), HealthSettings.DEFAULT, steps));
   }
 
   @Override

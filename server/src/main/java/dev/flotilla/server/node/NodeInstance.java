@@ -141,6 +141,7 @@ public final class NodeInstance {
                   restore));
       SecurityMeters security = new SecurityMeters(config, credentials);
       MoveMeters moves = new MoveMeters();
+      PlacementMeters steps = new PlacementMeters(node.handler(), System::currentTimeMillis);
       NodeMeters meters =
           new NodeMeters(
               layout::current,
@@ -151,6 +152,7 @@ public final class NodeInstance {
               network,
               security,
               health,
+              steps,
               moves);
       ProcessMeters.begin();
       // The probes answer before the control plane has started.
@@ -181,7 +183,8 @@ public final class NodeInstance {
                   layout,
                   network,
                   faults == null ? UnaryOperator.identity() : faults.moves()::wrap,
-                  moves));
+                  moves,
+                  steps));
       control.serve(backups);
       connected.complete(control);
       node.events().follow(new AuditLog(self.name()).andThen(control));

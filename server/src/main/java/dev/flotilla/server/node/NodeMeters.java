@@ -23,6 +23,7 @@ record NodeMeters(
     Network network,
     SecurityMeters security,
     NodeHealthSource health,
+    PlacementMeters steps,
     MoveMeters moves) {
 
   String scrape() {
@@ -31,6 +32,7 @@ record NodeMeters(
     connections(page);
     moves.addTo(page);
     health.addTo(page);
+    steps.addTo(page);
     security.bindTo(page.registry());
     ClusterConfig config = layout.get().config();
     metrics.groups().forEach((id, of) -> group(page.with("group", config.groupName(id)), id, of));

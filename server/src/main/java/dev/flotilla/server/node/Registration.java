@@ -92,6 +92,7 @@ final class Registration {
         && known.equals(
             self.toBuilder()
                 .setState(known.getState())
+                .setPaused(known.getPaused())
                 .setZone(self.getZone().isEmpty() ? known.getZone() : self.getZone())
                 .build());
   }

@@ -2,7 +2,6 @@ package dev.flotilla.simulation.control;
 
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.control.move.MoveSettings;
-import dev.flotilla.control.placement.NodeChoice;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.Genesis;
 import dev.flotilla.proto.control.v1.GroupSpec;
@@ -131,7 +130,7 @@ public final class SimulatedControlPlane {
       missing.add("the table differs from the ring");
     }
     for (GroupSpec spec : state.specs().values()) {
-      SortedSet<Integer> members = NodeChoice.nodesOf(state, spec.getId());
+      SortedSet<Integer> members = state.hostsOf(spec.getId());
       if (spec.hasReplicaMove()
           || spec.getState() == GroupState.GROUP_STATE_FOUNDING
           || spec.getState() == GroupState.GROUP_STATE_DRAINING) {

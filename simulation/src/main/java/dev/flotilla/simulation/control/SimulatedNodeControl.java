@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.Router;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.NodeAgent;
+import dev.flotilla.control.driver.PlacementOptions;
 import dev.flotilla.control.driver.ReplicaPlan;
 import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.move.MoveOptions;
@@ -14,6 +15,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.raft.node.NodeRuntime;
 import dev.flotilla.simulation.world.Host;
@@ -152,6 +154,11 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   }
 
   @Override
+  public CompletableFuture<?> transfer(TransferLeadershipRequest request) {
+    return runtime.transferLeadership(request);
+  }
+
+  @Override
   public CompletableFuture<?> found() {
     return process.meta().commit(plane.genesis().found());
   }
@@ -165,6 +172,7 @@ final class SimulatedNodeControl implements NodeAgent.Node {
         new SimulatedNodeCalls(world, process),
         process.environment(),
         process,
-        new MoveOptions(host.clock()::wallMillis, plane.moveSettings(), MoveListener.NONE));
+        new MoveOptions(host.clock()::wallMillis, plane.moveSettings(), MoveListener.NONE),
+        PlacementOptions.PAUSED);
   }
 }

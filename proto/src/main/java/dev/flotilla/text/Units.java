@@ -1,4 +1,4 @@
-package dev.flotilla.server.config;
+package dev.flotilla.text;
 
 import java.time.Duration;
 import java.util.List;

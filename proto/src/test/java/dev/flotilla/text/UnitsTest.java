@@ -1,4 +1,4 @@
-package dev.flotilla.server.config;
+package dev.flotilla.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,13 +44,4 @@ class UnitsTest {
     assertThat(DidYouMean.among("zebra", List.of("heartbeat", "limits"))).isEmpty();
   }
 
-  @Test
-  void addressesMayBeIpv6InBrackets() {
-    assertThat(HostPort.parse("[::1]:80")).contains(new HostPort("::1", 80));
-    assertThat(HostPort.parse("[::1]:80").orElseThrow()).hasToString("[::1]:80");
-    assertThat(HostPort.parse("::1:80")).isEmpty();
-    assertThat(HostPort.parse("host")).isEmpty();
-    assertThat(HostPort.parse("host:0")).isEmpty();
-    assertThat(HostPort.parse("host:70000")).isEmpty();
-  }
 }

@@ -1,0 +1,192 @@
+package dev.flotilla.control.driver;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.planner.PlacementRule;
+import dev.flotilla.control.planner.Plan;
+import dev.flotilla.control.planner.PlanStep;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.control.v1.Cause;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.LeaderMove;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.ReplicaMove;
+import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.control.v1.Share;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one write to {@code meta} of a driver's round: the steps that end and start, and the times
+ * that cooldowns count from. It takes effect only if no other step or setting came between, so the
+ * brakes hold for two drivers too.
+ */
+final class PlacementRound {
+  /** Keeps the write within the limits of a transaction. The next round does the rest. */
+  private static final int MAX_GROUPS = 50;
+
+  private final ClusterState state;
+  private final NodeReports reports;
+  private final long nowMillis;
+  private final boolean recordsCauses;
+  private final StateChange change;
+  private final SortedMap<Integer, GroupSpec.Builder> specs = new TreeMap<>();
+  private final List<Consumer<PlacementListener>> news = new ArrayList<>();
+  private boolean changesRing;
+
+  PlacementRound(ClusterState state, NodeReports reports, long nowMillis) {
+    this.state = state;
+    this.reports = reports;
+    this.nowMillis = Math.max(1, nowMillis);
+    this.recordsCauses = state.level() >= Levels.V0_3;
+    this.change =
+        new StateChange(state)
+            .requireNoWrites(StateKeys.SPECS)
+            .requireNoWrites(StateKeys.NODES)
+            .requireNoWrites(StateKeys.HEALTH)
+            .requireUnchanged(StateKeys.PLACEMENT);
+  }
+
+  /** Null when the write is full. */
+  private GroupSpec.@Nullable Builder edit(int group) {
+    if (specs.size() < MAX_GROUPS) {
+      specs.computeIfAbsent(
+          group, _ -> Objects.requireNonNull(state.specs().get(group)).toBuilder());
+    }
+    return specs.get(group);
+  }
+
+  void end(PlanStep step, boolean done) {
+    GroupSpec.Builder spec = edit(step.group());
+    if (spec == null) {
+      return;
+    }
+    if (step.rule().movesLeader()) {
+      spec.clearLeaderMove();
+    } else {
+      change.requireUnchanged(StateKeys.GROUPS + step.group());
+      noteMembers(spec.clearReplicaMove());
+    }
+    news.add(listener -> listener.ended(step, done, state));
+  }
+
+  /** Starts the steps that are due, and removes a drained node. */
+  void start(Plan plan) {
+    plan.due().forEach(this::start);
+    if (!plan.drained().isEmpty()) {
+      NodeSpec node = Objects.requireNonNull(state.nodes().get(plan.drained().first()));
+      change
+          .requireNoWrites(StateKeys.GROUPS)
+          .put(node.toBuilder().setState(NodeState.NODE_STATE_REMOVED).clearPaused().build());
+    }
+  }
+
+  private void start(PlanStep step) {
+    GroupSpec.Builder spec = edit(step.group());
+    if (spec == null) {
+      return;
+    }
+    Cause.Builder cause =
+        Cause.newBuilder()
+            .setRule(step.rule().text())
+            .setReason(step.reason())
+            .setStartedAtMillis(nowMillis);
+    news.add(listener -> listener.started(step, state));
+    if (step.rule() == PlacementRule.SHARE) {
+      changeShare(spec, step);
+    } else if (step.rule().movesLeader()) {
+      long term = reports.leaderOf(step.group()).map(ReplicaStatus::getTerm).orElse(0L);
+      spec.setLeaderMove(
+          LeaderMove.newBuilder()
+              .setFrom(step.from())
+              .setTo(step.to())
+              .setTerm(term)
+              .setCause(cause));
+    } else {
+      change.requireUnchanged(StateKeys.GROUPS + step.group());
+      ReplicaMove.Builder move = ReplicaMove.newBuilder().setFrom(step.from()).setTo(step.to());
+      spec.setReplicaMove(recordsCauses ? move.setCause(cause) : move);
+    }
+  }
+
+  /** The step is done with this write; the mover then follows the ring. */
+  private void changeShare(GroupSpec.Builder spec, PlanStep step) {
+    long totalBytes =
+        state.ringGroups().stream().mapToLong(group -> reports.bytesOf(group.id())).sum();
+    spec.clearUnevenSinceMillis()
+        .setShare(
+            Share.newBuilder()
+                .setPoints(step.to())
+                .setGrew(step.to() > step.from())
+                .setTotalBytes(totalBytes));
+    if (!state.movesAllowed()) {
+      change.put(ClusterLevel.newBuilder().setLevel(state.level()).setMovesAllowed(true).build());
+    }
+    changesRing = true;
+    news.add(listener -> listener.ended(step, true, state));
+  }
+
+  /** Notes when members have changed without a step, and when bytes have become uneven or even. */
+  void noteTimes(Plan plan) {
+    if (!recordsCauses) {
+      return;
+    }
+    for (GroupLayout group : state.groups().values()) {
+      GroupSpec stored = state.specs().get(group.getId());
+      if (stored == null) {
+        continue;
+      }
+      boolean changed =
+          !stored.hasReplicaMove() && group.getMembers().getIndex() != stored.getMembersIndex();
+      boolean uneven = plan.uneven().contains(group.getId());
+      boolean turned = uneven != (stored.getUnevenSinceMillis() != 0);
+      GroupSpec.Builder spec = changed || turned ? edit(group.getId()) : null;
+      if (spec != null && changed) {
+        noteMembers(spec);
+      }
+      if (spec != null && turned) {
+        spec.setUnevenSinceMillis(uneven ? nowMillis : 0);
+      }
+    }
+  }
+
+  private void noteMembers(GroupSpec.Builder spec) {
+    GroupLayout group = state.groups().get(spec.getId());
+    if (recordsCauses && group != null) {
+      spec.setMembersIndex(group.getMembers().getIndex()).setMembersChangedAtMillis(nowMillis);
+    }
+  }
+
+  /** May be empty. */
+  StateChange change() {
+    specs.values().forEach(spec -> change.put(spec.build()));
+    if (changesRing) {
+      var wanted = change.result().wantedSlots();
+      long slots =
+          IntStream.range(0, Slots.COUNT)
+              .filter(slot -> wanted.groupOf(slot) != state.slots().groupOf(slot))
+              .count();
+      change.put(
+          Resharding.newBuilder().setStartedAtMillis(nowMillis).setSlots((int) slots).build());
+    }
+    return change;
+  }
+
+  /** Is called once the change is committed. */
+  void tell(PlacementListener listener) {
+    news.forEach(each -> each.accept(listener));
+  }
+}

@@ -1,0 +1,84 @@
+package dev.flotilla.control.operations;
+
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.Placement;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Decides on changes of what the planner may do. Pure. */
+final class PlacementChanges {
+  private static final int MAX_SHOWN_CHARS = 40;
+
+  private final ClusterState state;
+  private final StateChange change;
+
+  PlacementChanges(ClusterState state) {
+    this.state = state;
+    this.change = new StateChange(state);
+  }
+
+  /** All of the settings, or none. */
+  Decision set(Map<String, String> settings) {
+    if (settings.isEmpty()) {
+      throw RefusedChange.invalid("Name a setting, as in dead-after=5m.");
+    }
+    store(settings);
+    return decision(
+        settings.entrySet().stream()
+            .map(each -> each.getKey() + " to " + each.getValue().strip())
+            .collect(Collectors.joining(", ", "Set ", ".")));
+  }
+
+  Decision pause(boolean paused) {
+    boolean before = PlacementSettings.of(state.placement()).paused();
+    store(Map.of("paused", Boolean.toString(paused)));
+    if (before == paused) {
+      return decision(paused ? "Placement is paused already." : "Placement runs already.");
+    }
+    return decision(
+        paused
+            ? "Pause placement: steps that run will finish, and only drains start."
+            : "Resume placement.");
+  }
+
+  private void store(Map<String, String> given) {
+    Placement stored = state.placement();
+    PlacementSettings settings = PlacementSettings.of(stored);
+    for (Map.Entry<String, String> each : given.entrySet()) {
+      try {
+        settings = settings.with(each.getKey(), each.getValue());
+      } catch (IllegalArgumentException e) {
+        String key = each.getKey();
+        throw RefusedChange.invalid(
+            "%s: %s."
+                .formatted(
+                    key.substring(0, Math.min(key.length(), MAX_SHOWN_CHARS)), e.getMessage()));
+      }
+    }
+    if (!settings.into(stored).equals(stored)) {
+      change.put(StateKeys.PLACEMENT, settings.into(stored));
+    }
+  }
+
+  Decision pin(String name, boolean pinned) {
+    GroupSpec spec = Names.findGroup(state, name);
+    if (spec.getPinned() == pinned) {
+      return decision(name + (pinned ? " is pinned already." : " is not pinned."));
+    }
+    change.put(spec.toBuilder().setPinned(pinned).build());
+    String summary =
+        pinned
+            ? "Pin %s: only repairs and drains move its replicas."
+            : "Unpin %s: the planner may move its replicas.";
+    return decision(summary.formatted(name));
+  }
+
+  private Decision decision(String summary) {
+    return new Decision(change, summary, 0, 0, List.of());
+  }
+}

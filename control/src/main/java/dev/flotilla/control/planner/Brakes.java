@@ -1,0 +1,323 @@
+package dev.flotilla.control.planner;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.proto.admin.v1.MembershipStatus;
+import dev.flotilla.proto.admin.v1.PeerProgress;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.level.Levels;
+import java.util.List;
+import java.util.Optional;
+
+/** Why a step may not start. Each brake is one check, which gives its reason when it holds. */
+final class Brakes {
+  /** Even an operator's order leaves this much of a disk free. */
+  static final long DISK_MARGIN_BYTES = 128L << 20;
+
+  /** Without {@code max-replicas}, a node takes one replica for each of these of its heap. */
+  private static final long HEAP_BYTES_PER_REPLICA = 2L << 20;
+
+  private static final long SLOW_FSYNC_MICROS = 100_000;
+  private static final Optional<String> FREE = Optional.empty();
+
+  private final Draft draft;
+  private final long nowMillis;
+  private final long cooldownMillis;
+  private final long minUptimeMillis;
+  private final int maxMoves;
+  private final int maxDiskPercent;
+  private final int maxReplicas;
+  private final Optional<String> automatic;
+
+  Brakes(Draft draft, PlacementSettings settings, long nowMillis) {
+    this.draft = draft;
+    this.nowMillis = nowMillis;
+    cooldownMillis = settings.cooldown().toMillis();
+    minUptimeMillis = settings.minUptime().toMillis();
+    maxMoves = settings.maxMoves();
+    maxDiskPercent = settings.maxDiskPercent();
+    maxReplicas = settings.maxReplicas();
+    automatic = level().or(() -> paused(settings)).or(this::manySuspect);
+  }
+
+  private static Optional<String> holds(String reason, Object... values) {
+    return Optional.of(reason.formatted(values));
+  }
+
+  // The whole cluster.
+
+  /** Holds every step that no operator has ordered. */
+  Optional<String> automatic() {
+    return automatic;
+  }
+
+  private Optional<String> level() {
+    return draft.state.level() < Levels.V0_3
+        ? holds("the cluster can still go back to 0.2; run flotilla upgrade finalize")
+        : FREE;
+  }
+
+  private static Optional<String> paused(PlacementSettings settings) {
+    return settings.paused() ? holds("placement is paused; run flotilla placement resume") : FREE;
+  }
+
+  /**
+   * So many failures at once are more likely one of the network. A node that is expected to be
+   * away, or has been replaced, is no such sign.
+   */
+  private Optional<String> manySuspect() {
+    List<DraftNode> expected =
+        draft.nodes().stream().filter(node -> node.answers || !isExcused(node)).toList();
+    long suspect = expected.stream().filter(node -> !node.answers).count();
+    return 3 * suspect > expected.size()
+        ? holds(
+            "%s of %s nodes do not answer, which is more than a third", suspect, expected.size())
+        : FREE;
+  }
+
+  private static boolean isExcused(DraftNode node) {
+    return node.isLeaving() || node.spec.getPaused() || node.groups.isEmpty();
+  }
+
+  /** A new node would otherwise be busy with its share while a drain needs it. */
+  Optional<String> urgentFirst() {
+    return draft.urgentMoves > 0 ? holds("repairs and drains go first") : FREE;
+  }
+
+  Optional<String> moveLimit() {
+    return draft.otherMoves >= maxMoves
+        ? holds("%s replicas are moving already (max-moves)", draft.otherMoves)
+        : FREE;
+  }
+
+  /** A replica that moves may take its leadership away. */
+  Optional<String> replicasFirst() {
+    return draft.urgentMoves + draft.otherMoves > 0 ? holds("replicas move first") : FREE;
+  }
+
+  /** The leaders cannot be counted while some are changing. */
+  Optional<String> leadersAreKnown() {
+    for (DraftGroup group : draft.groups) {
+      boolean hasMajority =
+          2 * group.voters.stream().filter(voter -> voter.answers).count() > group.voters.size();
+      if (group.spec.hasLeaderMove() || (group.report == null && group.isActive() && hasMajority)) {
+        return holds("%s is changing its leader", group.name);
+      }
+    }
+    return FREE;
+  }
+
+  /** A new driver would begin the wait for a silent node again. */
+  Optional<String> driverStays(DraftGroup group) {
+    return !group.name.equals(GroupView.META)
+        ? FREE
+        : draft.nodes().stream()
+            .filter(node -> !node.answers && !isExcused(node) && !node.health.isDead())
+            .findFirst()
+            .map(node -> "the leader of meta is waiting for " + node.name);
+  }
+
+  /** Moving slots adds writes to every node's log. */
+  Optional<String> slowCommits() {
+    return draft.nodes().stream()
+        .filter(node -> !node.groups.isEmpty())
+        .filter(node -> !node.answers || isSick(node) || isSlow(node))
+        .findFirst()
+        .map(node -> "commits may be slow, because %s is not healthy".formatted(node.name));
+  }
+
+  private static boolean isSlow(DraftNode node) {
+    return node.status.getFsyncP99Micros() > SLOW_FSYNC_MICROS;
+  }
+
+  // A node.
+
+  static boolean isInMaintenance(DraftNode node) {
+    return node.spec.getPaused();
+  }
+
+  /** Balancing gives such a node nothing, also before it counts as degraded. */
+  static boolean isSick(DraftNode node) {
+    return !node.health.isHealthy();
+  }
+
+  /** Without it a live voter could be replaced by a silent one. */
+  static boolean keepsLiveVoters(DraftNode target) {
+    return target.answers;
+  }
+
+  static boolean staysInSet(DraftNode from, DraftNode to) {
+    return from.spec.getSet().equals(to.spec.getSet());
+  }
+
+  /** Why the node cannot take a replica of this size for good. */
+  Optional<String> capacity(DraftNode node, long bytes) {
+    return diskMargin(node, bytes).or(() -> diskLimit(node, bytes)).or(() -> replicaLimit(node));
+  }
+
+  static Optional<String> diskMargin(DraftNode node, long bytes) {
+    long left = node.status.getDiskUsableBytes() - node.arrivingBytes - bytes;
+    return node.status.getDiskFull() || left < DISK_MARGIN_BYTES
+        ? Optional.of(node.name + " has too little disk space")
+        : FREE;
+  }
+
+  Optional<String> diskLimit(DraftNode node, long bytes) {
+    long total = node.status.getDiskTotalBytes();
+    long used = total - node.status.getDiskUsableBytes() + node.arrivingBytes + bytes;
+    return total > 0 && used * 100 > total * maxDiskPercent
+        ? Optional.of(
+            "the disk of "
+                + node.name
+                + " would be "
+                + Math.ceilDiv(used * 100, total)
+                + " % full (max-disk-percent)")
+        : FREE;
+  }
+
+  private Optional<String> replicaLimit(DraftNode node) {
+    long limit =
+        maxReplicas > 0 ? maxReplicas : node.status.getHeapBytes() / HEAP_BYTES_PER_REPLICA;
+    return limit > 0 && node.groups.size() >= limit
+        ? Optional.of(node.name + " has reached its limit of " + limit + " replicas (max-replicas)")
+        : FREE;
+  }
+
+  static Optional<String> oneSnapshotPerNode(DraftNode node) {
+    DraftGroup incoming = node.receives;
+    return incoming != null ? holds("%s is receiving %s", node.name, incoming.name) : FREE;
+  }
+
+  /** A node that has just started is slow, and may be about to fail again. */
+  Optional<String> uptime(DraftNode node) {
+    long leftMillis = minUptimeMillis - node.status.getUptimeMillis();
+    return leftMillis > 0
+        ? holds("%s has just started; %s to go (min-uptime)", node.name, words(leftMillis))
+        : FREE;
+  }
+
+  /** Steps that wait were counted as done, so the one after them must be worth it by itself. */
+  static Optional<String> spreadShrinks(DraftNode from, DraftNode to) {
+    return from.replicas - to.replicas < 2 ? holds("earlier steps go first") : FREE;
+  }
+
+  // A group.
+
+  static Optional<String> oneChangePerGroup(DraftGroup group) {
+    return group.movesReplica ? holds("another replica of %s moves first", group.name) : FREE;
+  }
+
+  /** Whether the leader has the voters that the plan is made for, and can change them. */
+  static Optional<String> settled(DraftGroup group) {
+    ReplicaStatus leader = group.report;
+    if (leader == null) {
+      return holds("%s has no leader", group.name);
+    }
+    boolean same =
+        leader.getVotersCount() == group.voters.size()
+            && group.voters.stream().allMatch(voter -> leader.getVotersList().contains(voter.id));
+    return group.movesReplica || (leader.getMembershipSettled() && same)
+        ? FREE
+        : holds("the members of %s are changing", group.name);
+  }
+
+  /** A group with a voter missing has no reserve for a step that it can do without. */
+  static Optional<String> complete(DraftGroup group) {
+    if (!group.learners.isEmpty()) {
+      return holds("%s is a learner of %s", group.learners.getFirst().name, group.name);
+    }
+    return group.voters.stream()
+        .filter(voter -> !votes(group, voter))
+        .findFirst()
+        .map(voter -> "the voter of %s on %s is missing".formatted(group.name, voter.name));
+  }
+
+  private static boolean votes(DraftGroup group, DraftNode node) {
+    ReplicaStatus replica = group.replicas.get(node.id);
+    return replica != null
+        && (replica.getRole() == Role.ROLE_LEADER || replica.getRole() == Role.ROLE_FOLLOWER);
+  }
+
+  /** An operator who has started a node with {@code --join} is about to change the members. */
+  static Optional<String> operatorAtWork(DraftGroup group) {
+    return group.replicas.values().stream()
+            .anyMatch(
+                each -> each.getMembershipStatus() == MembershipStatus.MEMBERSHIP_STATUS_JOINING)
+        ? holds("a node waits to be added to %s", group.name)
+        : FREE;
+  }
+
+  static Optional<String> pinned(DraftGroup group) {
+    return group.spec.getPinned()
+        ? holds("%1$s is pinned to its nodes; run flotilla placement unpin %1$s", group.name)
+        : FREE;
+  }
+
+  /** Whoever changed the members, the planner or an operator. */
+  Optional<String> membersCooldown(DraftGroup group) {
+    var layout = draft.state.groups().get(group.id);
+    boolean unseen =
+        layout != null && layout.getMembers().getIndex() != group.spec.getMembersIndex();
+    long changedMillis = unseen ? nowMillis : group.spec.getMembersChangedAtMillis();
+    return unseen || changedMillis != 0
+        ? cooldown("the members of " + group.name + " have changed", since(changedMillis))
+        : FREE;
+  }
+
+  /** Whoever asked for the transfer. A leader that an election has chosen may move at once. */
+  Optional<String> leaderCooldown(DraftGroup group) {
+    long sinceMillis =
+        group.replicas.values().stream()
+            .filter(ReplicaStatus::hasSinceTransferMillis)
+            .mapToLong(ReplicaStatus::getSinceTransferMillis)
+            .min()
+            .orElse(Long.MAX_VALUE);
+    return cooldown("the leadership of " + group.name + " was transferred", sinceMillis);
+  }
+
+  /** Bytes come and go, so they must stay uneven for a while. */
+  Optional<String> staysUneven(DraftGroup group) {
+    long sinceMillis = group.spec.getUnevenSinceMillis();
+    return cooldown("this was first seen", sinceMillis == 0 ? 0 : since(sinceMillis));
+  }
+
+  private Optional<String> cooldown(String what, long sinceMillis) {
+    return sinceMillis < cooldownMillis
+        ? holds("%s lately; %s to go (cooldown)", what, words(cooldownMillis - sinceMillis))
+        : FREE;
+  }
+
+  /** A driver whose clock was far ahead must not hold a group for that long. */
+  long since(long wallMillis) {
+    return Math.abs(nowMillis - wallMillis);
+  }
+
+  /**
+   * Whether a transfer to the voter would succeed, and stay: a node with a full disk hands its
+   * leaderships on by itself.
+   */
+  static boolean canLead(DraftGroup group, DraftNode node) {
+    ReplicaStatus leader = group.report;
+    if (leader == null
+        || node.health.isDegraded()
+        || !node.takesReplicas()
+        || !votes(group, node)
+        || node.status.getDiskFull()
+        || node.status.getDiskUsableBytes() < DISK_MARGIN_BYTES
+        || !leader.getVotersList().contains(node.id)) {
+      return false;
+    }
+    for (PeerProgress peer : leader.getPeersList()) {
+      if (peer.getNode() == node.id) {
+        return peer.getState().equals("replicate") || peer.getMatchIndex() == leader.getLastIndex();
+      }
+    }
+    return false;
+  }
+
+  /** As in {@code 40 s} and {@code 9 min}, rounded up. */
+  static String words(long millis) {
+    long seconds = Math.ceilDiv(millis, 1_000);
+    return seconds < 120 ? seconds + " s" : Math.ceilDiv(seconds, 60) + " min";
+  }
+}

@@ -1,0 +1,181 @@
+package dev.flotilla.control.planner;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Moves leaderships off nodes that should have none, and evens out the rest. */
+final class LeaderRules {
+  /** A group serves nothing during its transfer, so balancing starts few at once. */
+  private static final int MAX_TRANSFERS = 32;
+
+  private final Draft draft;
+  private final Brakes brakes;
+
+  LeaderRules(Draft draft, Brakes brakes) {
+    this.draft = draft;
+    this.brakes = brakes;
+  }
+
+  /** Clients wait for this, so no cooldown, uptime or move of a replica holds it back. */
+  void evacuate() {
+    for (DraftNode node : draft.nodes()) {
+      if (node.health.isDegraded() || node.spec.getPaused()) {
+        // meta goes last, because its driver ends with the transfer.
+        for (DraftGroup group : List.copyOf(node.led).reversed()) {
+          if (!group.movesLeader) {
+            evacuate(group, node);
+          }
+        }
+      }
+    }
+  }
+
+  private void evacuate(DraftGroup group, DraftNode from) {
+    String reason =
+        from.health.isDegraded()
+            ? from.name + " is degraded: " + from.health.mark().getReason()
+            : from.name + " is paused";
+    Optional<DraftNode> target =
+        group.voters.stream()
+            .filter(node -> Brakes.canLead(group, node))
+            .min(
+                Comparator.comparing((DraftNode node) -> Brakes.isSick(node))
+                    .thenComparing(node -> brakes.uptime(node).isPresent())
+                    .thenComparingInt(node -> node.led.size())
+                    .thenComparingInt(node -> node.id));
+    if (target.isPresent()) {
+      draft.add(PlacementRule.EVACUATE, group, from, target.get(), reason, brakes.automatic());
+    } else {
+      String why = "no other voter of %s is healthy and has caught up".formatted(group.name);
+      draft.addBlocked(PlacementRule.EVACUATE, group, from, reason, why);
+    }
+  }
+
+  /** One transfer of a chain. */
+  private record Hop(DraftGroup group, DraftNode from, DraftNode to) {}
+
+  /**
+   * A node that leads too many groups may share none with the node that leads too few. A chain of
+   * transfers through other nodes then evens them out. When no chain is left, no placement of the
+   * leaders is more even (Harvey et al., semi-matchings for bipartite graphs).
+   */
+  void balance() {
+    balance(hop -> brake(hop).isEmpty());
+    balance(_ -> true);
+  }
+
+  private void balance(Predicate<Hop> allowed) {
+    List<DraftNode> sources = new ArrayList<>(draft.nodes());
+    sources.removeIf(node -> !node.isFit());
+    int fewest = sources.stream().mapToInt(node -> node.led.size()).min().orElse(0);
+    Comparator<DraftNode> busiestLast =
+        Comparator.comparingInt((DraftNode node) -> node.led.size())
+            .thenComparingInt(node -> -node.id);
+    // No chain leads from these to a node with fewer, so later searches skip them.
+    Set<Integer> exhausted = new TreeSet<>();
+    int limit = draft.steps.size() + MAX_TRANSFERS;
+    sources.sort(busiestLast);
+    while (!sources.isEmpty()
+        && sources.getLast().led.size() - fewest >= 2
+        && draft.steps.size() < limit) {
+      List<Hop> chain = shortestChain(sources.getLast(), allowed, exhausted);
+      if (chain.isEmpty()) {
+        sources.removeLast();
+      } else {
+        add(chain);
+        sources.sort(busiestLast);
+      }
+    }
+  }
+
+  /** To a node that leads at least two groups fewer; empty when there is none. */
+  private static List<Hop> shortestChain(
+      DraftNode source, Predicate<Hop> allowed, Set<Integer> exhausted) {
+    Map<Integer, Hop> reachedBy = new TreeMap<>();
+    Deque<DraftNode> queue = new ArrayDeque<>(List.of(source));
+    while (!queue.isEmpty()) {
+      DraftNode from = queue.remove();
+      Hop best = null;
+      // meta comes first in the list and last here: its transfer starts another driver.
+      for (DraftGroup group : from.led.reversed()) {
+        for (DraftNode to : group.voters) {
+          Hop hop = new Hop(group, from, to);
+          if (to.equals(source)
+              || exhausted.contains(to.id)
+              || reachedBy.containsKey(to.id)
+              || !isPossible(hop)
+              || !allowed.test(hop)) {
+            continue;
+          }
+          reachedBy.put(to.id, hop);
+          queue.add(to);
+          if (best == null || to.led.size() < best.to.led.size()) {
+            best = hop;
+          }
+        }
+      }
+      if (best != null && source.led.size() - best.to.led.size() >= 2) {
+        List<Hop> chain = new ArrayList<>();
+        for (Hop hop = best; hop != null; hop = reachedBy.get(hop.from.id)) {
+          chain.addFirst(hop);
+        }
+        return chain;
+      }
+    }
+    exhausted.add(source.id);
+    exhausted.addAll(reachedBy.keySet());
+    return List.of();
+  }
+
+  private static boolean isPossible(Hop hop) {
+    return hop.group.isActive()
+        && !hop.group.movesLeader
+        && !Brakes.isSick(hop.to)
+        && Brakes.canLead(hop.group, hop.to);
+  }
+
+  private Optional<String> brake(Hop hop) {
+    return brakes
+        .leaderCooldown(hop.group)
+        .or(() -> brakes.uptime(hop.to))
+        .or(() -> Brakes.oneChangePerGroup(hop.group))
+        .or(() -> Brakes.settled(hop.group))
+        .or(() -> Brakes.complete(hop.group))
+        .or(() -> brakes.driverStays(hop.group));
+  }
+
+  /** A part of a chain gains nothing, so its transfers start or wait together. */
+  private void add(List<Hop> chain) {
+    DraftNode first = chain.getFirst().from;
+    DraftNode last = chain.getLast().to;
+    String reason =
+        "%s leads %s groups and %s leads %s"
+            .formatted(first.name, first.led.size(), last.name, last.led.size());
+    Optional<String> brake =
+        brakes
+            .automatic()
+            .or(brakes::replicasFirst)
+            .or(brakes::leadersAreKnown)
+            .or(() -> chain.stream().flatMap(hop -> brake(hop).stream()).findFirst())
+            .or(this::earlierTransfers);
+    chain.forEach(
+        hop -> draft.add(PlacementRule.LEADERS, hop.group, hop.from, hop.to, reason, brake));
+  }
+
+  /** Transfers that wait were counted as done. */
+  private Optional<String> earlierTransfers() {
+    return draft.steps.stream()
+        .filter(step -> step.rule().movesLeader() && step.waits() && step.to() != 0)
+        .findFirst()
+        .map(_ -> "earlier transfers go first");
+  }
+}

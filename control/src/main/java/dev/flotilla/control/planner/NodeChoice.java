@@ -1,0 +1,60 @@
+package dev.flotilla.control.planner;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.health.HealthView;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/** Tells an operator's command which nodes the planner would choose for new replicas. */
+public final class NodeChoice {
+  /** A replica is placed only where the disk then keeps this much free. */
+  public static final long DISK_MARGIN_BYTES = Brakes.DISK_MARGIN_BYTES;
+
+  private final Draft draft;
+  private final Targets targets;
+
+  public NodeChoice(ClusterState state, NodeReports reports) {
+    draft = new Draft(state, reports, HealthView.observed(state, reports));
+    targets = new Targets(draft, new Brakes(draft, PlacementSettings.of(state.placement()), 0));
+  }
+
+  public static boolean hasRoom(NodeStatus node, long bytes) {
+    return !node.getDiskFull() && node.getDiskUsableBytes() - bytes >= DISK_MARGIN_BYTES;
+  }
+
+  /** The ids of the nodes that could take a replica now. */
+  public List<Integer> available() {
+    return draft.nodes().stream()
+        .filter(node -> node.answers && node.takesReplicas())
+        .map(node -> node.id)
+        .toList();
+  }
+
+  /**
+   * The best node for one more replica of a group. The replica counts for later choices.
+   *
+   * @param others the nodes of the group's other replicas
+   */
+  public Optional<NodeSpec> next(Collection<Integer> others, long bytes) {
+    return instead(0, others, bytes);
+  }
+
+  /** The same for a replica that leaves the node {@code from}. */
+  public Optional<NodeSpec> instead(int from, Collection<Integer> others, long bytes) {
+    List<DraftNode> voters =
+        draft.nodes().stream().filter(node -> others.contains(node.id)).toList();
+    DraftNode leaving =
+        draft.nodes().stream().filter(node -> node.id == from).findFirst().orElse(null);
+    Optional<DraftNode> best = targets.ordered(voters, List.of(), leaving, bytes);
+    best.ifPresent(node -> {
+      node.groups.add(new DraftGroup(GroupSpec.getDefaultInstance()));
+      node.arrivingBytes += bytes;
+    });
+    return best.map(node -> node.spec);
+  }
+}

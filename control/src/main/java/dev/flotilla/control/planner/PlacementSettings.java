@@ -1,0 +1,191 @@
+package dev.flotilla.control.planner;
+
+import dev.flotilla.control.health.HealthSettings;
+import dev.flotilla.proto.control.v1.Placement;
+import dev.flotilla.text.Units;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The planner's settings, as operators write them; {@code docs/placement.md} describes each.
+ * Immutable.
+ */
+public final class PlacementSettings {
+  public static final PlacementSettings DEFAULT = new PlacementSettings(new TreeMap<>());
+
+  private static final Duration LONGEST = Duration.ofDays(365);
+
+  /** The values that a setting may have. */
+  private record Form(String words, Predicate<String> allows) {
+    static final Form WAIT =
+        new Form(
+            "a duration such as 30s or 10m, of at most a year",
+            text ->
+                Units.parseDuration(text)
+                    .filter(wait -> wait.isPositive() && wait.compareTo(LONGEST) <= 0)
+                    .isPresent());
+    static final Form SIZE = new Form(Units.BYTES_FORM, text -> Units.parseBytes(text).isPresent());
+
+    static Form oneOf(String... values) {
+      return new Form(String.join(" or ", values), List.of(values)::contains);
+    }
+
+    static Form number(int min, int max) {
+      return new Form(
+          "a whole number from %s to %s".formatted(min, max),
+          text ->
+              text.matches("\\d{1,9}")
+                  && Integer.parseInt(text) >= min
+                  && Integer.parseInt(text) <= max);
+    }
+  }
+
+  @SuppressWarnings("ImmutableEnumChecker") // a form's predicate has no state
+  private enum Key {
+    PAUSED("false", Form.oneOf("true", "false")),
+    DEAD_AFTER("10m", Form.WAIT),
+    DEGRADED_AFTER("30s", Form.WAIT),
+    RECOVERED_AFTER("5m", Form.WAIT),
+    COOLDOWN("10m", Form.WAIT),
+    MIN_UPTIME("1m", Form.WAIT),
+    TARGET_TIMEOUT("30s", Form.WAIT),
+    MAX_MOVES("8", Form.number(1, 1_000)),
+    MAX_DISK_PERCENT("80", Form.number(1, 100)),
+    MAX_REPLICAS("0", Form.number(0, 65_535)),
+    BALANCE_BYTES("auto", Form.oneOf("auto", "true", "false")),
+    MIN_UNEVEN_BYTES("256MiB", Form.SIZE);
+
+    final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
+    final String byDefault;
+    final Form form;
+
+    Key(String byDefault, Form form) {
+      this.byDefault = byDefault;
+      this.form = form;
+    }
+  }
+
+  /** Those that somebody has set. */
+  private final SortedMap<String, String> given;
+
+  private PlacementSettings(SortedMap<String, String> given) {
+    this.given = given;
+  }
+
+  public static PlacementSettings of(Placement record) {
+    SortedMap<String, String> given = new TreeMap<>();
+    record.getSettingsList().forEach(setting -> given.put(setting.getKey(), setting.getValue()));
+    return new PlacementSettings(given);
+  }
+
+  /** Replaces the settings in the record. */
+  public Placement into(Placement record) {
+    Placement.Builder changed = record.toBuilder().clearSettings();
+    given.forEach((key, value) -> changed.addSettingsBuilder().setKey(key).setValue(value));
+    return changed.build();
+  }
+
+  /**
+   * @throws IllegalArgumentException when there is no such key, or it cannot have that value. The
+   *     message says what is expected
+   */
+  public PlacementSettings with(String key, String value) {
+    Key known =
+        Stream.of(Key.values())
+            .filter(each -> each.text.equals(key))
+            .findFirst()
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    Stream.of(Key.values())
+                        .map(each -> each.text)
+                        .collect(
+                            Collectors.joining(
+                                ", ", "there is no such setting; expected one of ", ""))));
+    if (!known.form.allows.test(value.strip())) {
+      throw new IllegalArgumentException("expected " + known.form.words);
+    }
+    SortedMap<String, String> changed = new TreeMap<>(given);
+    changed.put(key, value.strip());
+    return new PlacementSettings(changed);
+  }
+
+  /** These settings, and the others' where nobody has set one of these. */
+  public PlacementSettings over(PlacementSettings others) {
+    SortedMap<String, String> merged = new TreeMap<>(others.given);
+    merged.putAll(given);
+    return new PlacementSettings(merged);
+  }
+
+  /** Every key with its value or default, in the order of the manual. */
+  public Map<String, String> all() {
+    Map<String, String> all = new LinkedHashMap<>();
+    Stream.of(Key.values()).forEach(key -> all.put(key.text, value(key)));
+    return Collections.unmodifiableMap(all);
+  }
+
+  private String value(Key key) {
+    return given.getOrDefault(key.text, key.byDefault);
+  }
+
+  private Duration duration(Key key) {
+    return Units.parseDuration(value(key)).orElseThrow();
+  }
+
+  public boolean paused() {
+    return Boolean.parseBoolean(value(Key.PAUSED));
+  }
+
+  /** The health settings with the waits that operators set here. */
+  public HealthSettings applyTo(HealthSettings health) {
+    return health.withWaits(
+        duration(Key.DEGRADED_AFTER), duration(Key.RECOVERED_AFTER), deadAfter());
+  }
+
+  Duration deadAfter() {
+    return duration(Key.DEAD_AFTER);
+  }
+
+  Duration cooldown() {
+    return duration(Key.COOLDOWN);
+  }
+
+  Duration minUptime() {
+    return duration(Key.MIN_UPTIME);
+  }
+
+  /** A move whose target stays silent this long is given up, so that another can be chosen. */
+  public Duration targetTimeout() {
+    return duration(Key.TARGET_TIMEOUT);
+  }
+
+  int maxMoves() {
+    return Integer.parseInt(value(Key.MAX_MOVES));
+  }
+
+  int maxDiskPercent() {
+    return Integer.parseInt(value(Key.MAX_DISK_PERCENT));
+  }
+
+  /** 0 = by the node's heap. */
+  int maxReplicas() {
+    return Integer.parseInt(value(Key.MAX_REPLICAS));
+  }
+
+  /** {@code auto}, {@code true} or {@code false}. */
+  String balanceBytes() {
+    return value(Key.BALANCE_BYTES);
+  }
+
+  long minUnevenBytes() {
+    return Units.parseBytes(value(Key.MIN_UNEVEN_BYTES)).orElseThrow();
+  }
+}

@@ -1,0 +1,48 @@
+package dev.flotilla.control.planner;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.health.HealthView;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.control.v1.NodeState;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Decides every move of a replica or a leadership, and every change of a group's share. Pure. */
+public final class Planner {
+  private Planner() {}
+
+  /**
+   * @param state has the settings and the running steps
+   * @param nowMillis on the wall clock
+   */
+  public static Plan plan(
+      ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
+    PlacementSettings settings = PlacementSettings.of(state.placement());
+    Draft draft = new Draft(state, reports, health);
+    SortedSet<Integer> drained = drained(draft);
+    Brakes brakes = new Brakes(draft, settings, nowMillis);
+    VoterRules voters = new VoterRules(draft, brakes, settings);
+    LeaderRules leaders = new LeaderRules(draft, brakes);
+
+    leaders.evacuate();
+    voters.repair();
+    voters.drain();
+    voters.spread();
+    SortedSet<Integer> uneven = new ShareBalance(draft, brakes, settings).plan();
+    new ReplicaBalance(draft, brakes).plan();
+    leaders.balance();
+    return new Plan(List.copyOf(draft.running), List.copyOf(draft.steps), drained, uneven);
+  }
+
+  private static SortedSet<Integer> drained(Draft draft) {
+    SortedSet<Integer> drained = new TreeSet<>();
+    for (DraftNode node : draft.nodes()) {
+      if (node.spec.getState() == NodeState.NODE_STATE_DRAINING && node.groups.isEmpty()) {
+        drained.add(node.id);
+      }
+    }
+    draft.running.forEach(step -> drained.remove(step.from()));
+    return drained;
+  }
+}

@@ -1,0 +1,162 @@
+package dev.flotilla.control.planner;
+
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.control.v1.Share;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Evens out the groups' bytes per weight, by small changes of their points on the ring. */
+final class ShareBalance {
+  private static final double TOLERANCE = 0.2;
+  private static final int STEP_PERCENT = 5;
+
+  private final Draft draft;
+  private final Brakes brakes;
+  private final PlacementSettings settings;
+  private final List<DraftGroup> ring;
+  private final long totalBytes;
+  private final double bytesPerWeight;
+
+  ShareBalance(Draft draft, Brakes brakes, PlacementSettings settings) {
+    this.draft = draft;
+    this.brakes = brakes;
+    this.settings = settings;
+    ring =
+        draft.groups.stream()
+            .filter(group -> group.spec.getKind() == GroupKind.GROUP_KIND_KV)
+            .filter(group -> group.spec.getWeight() > 0)
+            .toList();
+    totalBytes = ring.stream().mapToLong(group -> group.bytes).sum();
+    bytesPerWeight =
+        (double) totalBytes / ring.stream().mapToLong(group -> group.spec.getWeight()).sum();
+  }
+
+  /** Plans one step at most, because each changes the bytes of all groups. */
+  SortedSet<Integer> plan() {
+    SortedSet<Integer> uneven = new TreeSet<>();
+    if (settings.balanceBytes().equals("false")
+        || ring.stream().anyMatch(group -> !group.isActive())) {
+      return uneven;
+    }
+    if (ring.stream().anyMatch(group -> group.report == null)) {
+      // The bytes are not known, which is no reason to begin the wait again.
+      ring.stream()
+          .filter(group -> group.spec.getUnevenSinceMillis() != 0)
+          .forEach(group -> uneven.add(group.id));
+      return uneven;
+    }
+    List<DraftGroup> wanting =
+        ring.stream()
+            .filter(group -> Math.abs(excess(group)) > TOLERANCE * fairBytes(group))
+            .filter(group -> Math.abs(excess(group)) >= settings.minUnevenBytes())
+            .filter(group -> nextPoints(group) != points(group) && !undoesLastChange(group))
+            .toList();
+    wanting.forEach(group -> uneven.add(group.id));
+    wanting.stream()
+        .min(
+            Comparator.comparing((DraftGroup group) -> brakes.staysUneven(group).isPresent())
+                .thenComparingDouble(group -> -Math.abs(excess(group)) / fairBytes(group)))
+        .ifPresent(this::add);
+    return uneven;
+  }
+
+  private double fairBytes(DraftGroup group) {
+    return bytesPerWeight * group.spec.getWeight();
+  }
+
+  private double excess(DraftGroup group) {
+    return group.bytes - fairBytes(group);
+  }
+
+  private static int points(DraftGroup group) {
+    return group.spec.hasShare() ? group.spec.getShare().getPoints() : firstPoints(group);
+  }
+
+  private static int firstPoints(DraftGroup group) {
+    return Ring.VIRTUAL_NODES_PER_WEIGHT * group.spec.getWeight();
+  }
+
+  /** No number of points splits one large slot, so they stay within a factor of two. */
+  private int nextPoints(DraftGroup group) {
+    int step = points(group) * STEP_PERCENT / 100;
+    return Math.clamp(
+        points(group) + (long) (excess(group) < 0 ? step : -step),
+        firstPoints(group) / 2,
+        firstPoints(group) * 2);
+  }
+
+  /** A large slot would go back and forth for ever. Only other data is a reason to turn round. */
+  private boolean undoesLastChange(DraftGroup group) {
+    Share last = group.spec.getShare();
+    return group.spec.hasShare()
+        && last.getGrew() != (excess(group) < 0)
+        && Math.abs(totalBytes - last.getTotalBytes()) <= TOLERANCE * last.getTotalBytes();
+  }
+
+  private void add(DraftGroup group) {
+    String reason =
+        "%s holds %s %% %s bytes per weight than the mean"
+            .formatted(
+                group.name,
+                Math.round(100 * Math.abs(excess(group)) / fairBytes(group)),
+                excess(group) < 0 ? "fewer" : "more");
+    Optional<String> brake =
+        brakes
+            .automatic()
+            .or(this::oldClients)
+            .or(() -> brakes.staysUneven(group))
+            .or(brakes::urgentFirst)
+            .or(brakes::slowCommits)
+            .or(() -> disks(group))
+            .or(this::slotsAreMoving);
+    draft.steps.add(
+        PlanStep.of(
+            PlacementRule.SHARE, group.id, points(group), nextPoints(group), reason, brake));
+  }
+
+  /** The first move of a slot locks out the Java clients of 0.1. */
+  private Optional<String> oldClients() {
+    ClusterState state = draft.state;
+    if (state.movesAllowed()) {
+      return Optional.empty();
+    }
+    // A new cluster writes both records at once.
+    boolean upgraded = state.revisionOf(StateKeys.LEVEL) != state.revisionOf(StateKeys.SLOTS);
+    if (upgraded && !settings.balanceBytes().equals("true")) {
+      return Optional.of(
+          "no slot has moved since the upgrade, and Java clients of 0.1 cannot follow one; run"
+              + " flotilla placement set balance-bytes=true");
+    }
+    return draft.nodes().stream()
+        .flatMap(node -> node.status.getOldClientsList().stream())
+        .findFirst()
+        .map(client -> "a Java client of 0.1, which cannot follow, is connected from " + client);
+  }
+
+  /** A group that grows takes from all others, and one that shrinks gives to all others. */
+  private Optional<String> disks(DraftGroup changed) {
+    boolean grows = excess(changed) < 0;
+    long moved = (long) Math.max(changed.bytes, fairBytes(changed)) * STEP_PERCENT / 100;
+    long bytes = grows ? moved : moved / (ring.size() - 1);
+    return ring.stream()
+        .filter(group -> group.equals(changed) == grows)
+        .flatMap(group -> group.voters.stream())
+        .flatMap(
+            node -> Brakes.diskMargin(node, bytes).or(() -> brakes.diskLimit(node, bytes)).stream())
+        .findFirst();
+  }
+
+  /** Computes the ring, so it is asked last. */
+  private Optional<String> slotsAreMoving() {
+    ClusterState state = draft.state;
+    return state.moves().isEmpty() && state.wantedSlots().owners().equals(state.slots().owners())
+        ? Optional.empty()
+        : Optional.of("slots are moving already");
+  }
+}

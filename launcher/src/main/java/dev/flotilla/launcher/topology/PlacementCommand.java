@@ -1,0 +1,151 @@
+package dev.flotilla.launcher.topology;
+
+import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.launcher.data.ClientOptions;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla placement}. */
+@Command(
+    name = "placement",
+    description = {
+      "Shows what the cluster repairs and balances by itself.",
+      "Each step has its reason, and a step that waits says what for."
+    },
+    commandListHeading = "%nTo control it:%n",
+    footer = {
+      "  flotilla placement pause                  only operators' orders run",
+      "  flotilla placement --dry-run              what would start if it were not paused",
+      "  flotilla placement set dead-after=5m      replaces a silent node's voters sooner",
+      "  flotilla placement pin g1                 g1 stays on its nodes"
+    })
+public final class PlacementCommand implements Callable<Integer> {
+  /** The rest is in {@code --json}. */
+  private static final int MAX_STEPS = 30;
+
+  @Mixin private ClientOptions options = new ClientOptions();
+  @Mixin private DryRun flags = new DryRun();
+
+  private final Terminal terminal;
+
+  static final class DryRun {
+    @Option(
+        names = "--dry-run",
+        description = "Changes nothing, and shows the steps that would start.")
+    boolean dryRun;
+  }
+
+  public PlacementCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    TopologyApi api = new TopologyApi(options.client());
+    PlacementReport now = api.placement();
+    return show(options, flags.dryRun && now.paused() ? api.pausePlacement(false, true) : now);
+  }
+
+  @Command(name = "pause", description = "Starts no more steps, except for flotilla nodes remove.")
+  int pause(@Mixin ClientOptions options, @Mixin DryRun own) {
+    return show(options, new TopologyApi(options.client()).pausePlacement(true, isDry(own)));
+  }
+
+  @Command(name = "resume", description = "Ends the pause.")
+  int resume(@Mixin ClientOptions options, @Mixin DryRun own) {
+    return show(options, new TopologyApi(options.client()).pausePlacement(false, isDry(own)));
+  }
+
+  @Command(name = "set", description = "Changes settings; flotilla placement lists them.")
+  int set(
+      @Mixin ClientOptions options,
+      @Mixin DryRun own,
+      @Parameters(paramLabel = "KEY=VALUE", arity = "1..*", description = "As in dead-after=5m.")
+          List<String> assignments) {
+    Map<String, String> settings = new LinkedHashMap<>();
+    for (String assignment : assignments) {
+      String[] parts = assignment.split("=", 2);
+      if (parts.length < 2 || settings.put(parts[0], parts[1]) != null) {
+        throw CommandFailure.usage(
+            "Expected KEY=VALUE, once for each key, found " + assignment + ".",
+            "As in: flotilla placement set dead-after=5m");
+      }
+    }
+    return show(options, new TopologyApi(options.client()).setPlacement(settings, isDry(own)));
+  }
+
+  @Command(name = "pin", description = "Keeps a group on its nodes, except for repairs and drains.")
+  int pin(
+      @Mixin ClientOptions options,
+      @Mixin DryRun own,
+      @Parameters(paramLabel = "GROUP", description = "As in g1.") String group) {
+    return show(options, new TopologyApi(options.client()).pinGroup(group, true, isDry(own)));
+  }
+
+  @Command(name = "unpin", description = "Lets the planner move a group's replicas again.")
+  int unpin(
+      @Mixin ClientOptions options,
+      @Mixin DryRun own,
+      @Parameters(paramLabel = "GROUP", description = "As in g1.") String group) {
+    return show(options, new TopologyApi(options.client()).pinGroup(group, false, isDry(own)));
+  }
+
+  /** The flag counts before the subcommand's name too. */
+  private boolean isDry(DryRun own) {
+    return own.dryRun || flags.dryRun;
+  }
+
+  private int show(ClientOptions options, PlacementReport report) {
+    options.print(terminal, report, String.join("\n", lines(report)));
+    return ExitCode.DONE;
+  }
+
+  static List<String> lines(PlacementReport report) {
+    List<String> lines = new ArrayList<>();
+    if (!report.summary().isEmpty()) {
+      lines.add(report.summary());
+    }
+    if (report.paused()) {
+      lines.add("Placement is paused. To go on: flotilla placement resume");
+    }
+    if (report.steps().isEmpty()) {
+      lines.add("There is nothing to repair or balance.");
+    }
+    for (PlacementReport.Step step : report.steps().stream().limit(MAX_STEPS).toList()) {
+      lines.add(
+          "%-8s  %-8s  %s: %s".formatted(step.state(), step.rule(), step.action(), step.reason()));
+      if (!step.waitsFor().isEmpty()) {
+        lines.add(" ".repeat(20) + "waits: " + step.waitsFor());
+      } else if (step.seconds() > 0) {
+        lines.add(" ".repeat(20) + "for " + Amounts.seconds(step.seconds()));
+      }
+    }
+    int more = Math.max(0, report.steps().size() - MAX_STEPS) + report.moreSteps();
+    if (more > 0) {
+      lines.add("%s more steps follow; see --json.".formatted(more));
+    }
+    lines.add("");
+    if (!report.pinned().isEmpty()) {
+      lines.add("Pinned: " + String.join(" ", report.pinned()));
+    }
+    lines.add(
+        report.settings().entrySet().stream()
+            .map(each -> each.getKey() + "=" + each.getValue())
+            .collect(Collectors.joining(" ", "Settings: ", "")));
+    if (report.dryRun()) {
+      lines.add("This was a dry run: nothing was changed.");
+    }
+    return lines;
+  }
+}

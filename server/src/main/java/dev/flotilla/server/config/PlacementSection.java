@@ -1,0 +1,58 @@
+package dev.flotilla.server.config;
+
+import dev.flotilla.control.planner.PlacementSettings;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The section {@code placement} of the cluster file: the first values of the {@link
+ * PlacementSettings}, which also checks them. A key that is null has its default.
+ *
+ * @param nodeSet is no such setting, but the set of the node that reads it
+ */
+public record PlacementSection(
+    @Nullable String paused,
+    @Nullable String deadAfter,
+    @Nullable String degradedAfter,
+    @Nullable String recoveredAfter,
+    @Nullable String cooldown,
+    @Nullable String minUptime,
+    @Nullable String targetTimeout,
+    @Nullable String maxMoves,
+    @Nullable String maxDiskPercent,
+    @Nullable String maxReplicas,
+    @Nullable String balanceBytes,
+    @Nullable String minUnevenBytes,
+    @Nullable String nodeSet) {
+
+  /**
+   * @throws InvalidSetting for a value that its key cannot have
+   */
+  PlacementSettings settings() {
+    Map<String, @Nullable String> given = new LinkedHashMap<>();
+    given.put("paused", paused);
+    given.put("dead-after", deadAfter);
+    given.put("degraded-after", degradedAfter);
+    given.put("recovered-after", recoveredAfter);
+    given.put("cooldown", cooldown);
+    given.put("min-uptime", minUptime);
+    given.put("target-timeout", targetTimeout);
+    given.put("max-moves", maxMoves);
+    given.put("max-disk-percent", maxDiskPercent);
+    given.put("max-replicas", maxReplicas);
+    given.put("balance-bytes", balanceBytes);
+    given.put("min-uneven-bytes", minUnevenBytes);
+    PlacementSettings settings = PlacementSettings.DEFAULT;
+    for (Map.Entry<String, @Nullable String> each : given.entrySet()) {
+      String value = each.getValue();
+      try {
+        settings = value == null ? settings : settings.with(each.getKey(), value);
+      } catch (IllegalArgumentException e) {
+        throw new InvalidSetting(
+            "placement." + each.getKey(), e.getMessage() + ", found \"" + value + '"');
+      }
+    }
+    return settings;
+  }
+}

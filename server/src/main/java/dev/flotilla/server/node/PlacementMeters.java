@@ -1,0 +1,116 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.control.driver.PlacementListener;
+import dev.flotilla.control.planner.PlacementRule;
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.planner.Plan;
+import dev.flotilla.control.planner.PlanStep;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.raft.NodeHandler;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Audits, logs and counts the planner's steps. A node plans while it leads {@code meta}; its gauges
+ * are 0 otherwise. Thread-safe.
+ */
+final class PlacementMeters implements PlacementListener {
+  private static final Logger LOG = LoggerFactory.getLogger(PlacementMeters.class);
+  private static final int RULES = PlacementRule.values().length;
+
+  private record Last(Plan plan, boolean paused) {
+    static final Last NONE =
+        new Last(
+            new Plan(
+                List.of(), List.of(), Collections.emptySortedSet(), Collections.emptySortedSet()),
+            false);
+  }
+
+  private final NodeHandler node;
+  private final LongSupplier wallMillis;
+
+  // By the rule's ordinal.
+  private final AtomicLongArray started = new AtomicLongArray(RULES);
+  private final AtomicLongArray givenUp = new AtomicLongArray(RULES);
+
+  private volatile Last last = Last.NONE;
+
+  PlacementMeters(NodeHandler node, LongSupplier wallMillis) {
+    this.node = node;
+    this.wallMillis = wallMillis;
+  }
+
+  @Override
+  public void planned(Plan plan, ClusterState state) {
+    last = new Last(plan, PlacementSettings.of(state.placement()).paused());
+  }
+
+  @Override
+  public void started(PlanStep step, ClusterState state) {
+    started.incrementAndGet(step.rule().ordinal());
+    audit(step, "started", state);
+  }
+
+  @Override
+  public void ended(PlanStep step, boolean done, ClusterState state) {
+    givenUp.addAndGet(step.rule().ordinal(), done ? 0 : 1);
+    audit(step, done ? "done" : "given-up", state);
+  }
+
+  @Override
+  public void stopped() {
+    last = Last.NONE;
+  }
+
+  private void audit(PlanStep step, String result, ClusterState state) {
+    String action = step.action(state);
+    LOG.info(
+        "event=placement-step rule={} result={} step=\"{}\" why=\"{}\"",
+        step.rule().text(),
+        result,
+        action,
+        step.reason());
+    node.audit(
+        "planner", "%s (%s: %s)".formatted(action, step.rule().text(), step.reason()), result);
+  }
+
+  void addTo(MetricsPage page) {
+    Last now = last;
+    page.gauge("placement_paused", "Whether an operator has paused the planner.", now.paused);
+    long nowMillis = wallMillis.getAsLong();
+    page.gauge(
+        "placement_oldest_step_age_seconds",
+        "How long the planner's oldest step has been running.",
+        now.plan.running().stream()
+            .filter(step -> step.startedAtMillis() != 0)
+            .mapToLong(step -> Math.max(0, nowMillis - step.startedAtMillis()) / 1_000)
+            .max()
+            .orElse(0));
+    for (PlacementRule rule : PlacementRule.values()) {
+      MetricsPage of = page.with("rule", rule.text());
+      of.counter(
+          "placement_steps", "Steps that the planner has started.", started.get(rule.ordinal()));
+      of.counter(
+          "placement_steps_given_up",
+          "Steps that did not reach their target; they are planned again.",
+          givenUp.get(rule.ordinal()));
+      of.gauge(
+          "placement_steps_running",
+          "Steps of the planner that run.",
+          count(now.plan.running().stream(), rule));
+      of.gauge(
+          "placement_steps_waiting",
+          "Steps that the planner wants and may not start; flotilla placement says why.",
+          count(now.plan.waiting().stream(), rule));
+    }
+  }
+
+  private static long count(Stream<PlanStep> steps, PlacementRule rule) {
+    return steps.filter(step -> step.rule() == rule).count();
+  }
+}
