@@ -57,6 +57,7 @@ final class PlacementRound {
             .requireNoWrites(StateKeys.SPECS)
             .requireNoWrites(StateKeys.NODES)
             .requireNoWrites(StateKeys.HEALTH)
+            .requireUnchanged(StateKeys.RESTART)
             .requireUnchanged(StateKeys.PLACEMENT);
   }
 

@@ -76,7 +76,19 @@ final class Brakes {
   }
 
   private static boolean isExcused(DraftNode node) {
-    return node.isLeaving() || node.spec.getPaused() || node.groups.isEmpty();
+    return node.isLeaving() || isInMaintenance(node) || node.groups.isEmpty();
+  }
+
+  /** Holds every step that the cluster can do without for now. */
+  Optional<String> optional() {
+    return automatic.or(this::restart);
+  }
+
+  private Optional<String> restart() {
+    return draft.nodes().stream()
+        .filter(node -> node.restarts)
+        .findFirst()
+        .map(node -> node.name + " is being restarted");
   }
 
   /** A new node would otherwise be busy with its share while a drain needs it. */
@@ -133,7 +145,7 @@ final class Brakes {
   // A node.
 
   static boolean isInMaintenance(DraftNode node) {
-    return node.spec.getPaused();
+    return node.spec.getPaused() || node.restarts;
   }
 
   /** Balancing gives such a node nothing, also before it counts as degraded. */

@@ -36,6 +36,9 @@ final class DraftNode {
 
   long arrivingBytes;
 
+  /** Whether a rolling restart has taken it. */
+  boolean restarts;
+
   /** The group of which it receives a snapshot, by a step that runs or starts. */
   @Nullable DraftGroup receives;
 

@@ -162,7 +162,7 @@ final class LeaderRules {
             .formatted(first.name, first.led.size(), last.name, last.led.size());
     Optional<String> brake =
         brakes
-            .automatic()
+            .optional()
             .or(brakes::replicasFirst)
             .or(brakes::leadersAreKnown)
             .or(() -> chain.stream().flatMap(hop -> brake(hop).stream()).findFirst())

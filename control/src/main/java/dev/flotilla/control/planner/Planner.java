@@ -1,5 +1,6 @@
 package dev.flotilla.control.planner;
 
+import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.state.ClusterState;
@@ -20,6 +21,8 @@ public final class Planner {
       ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
     PlacementSettings settings = PlacementSettings.of(state.placement());
     Draft draft = new Draft(state, reports, health);
+    int restarting = state.restart(nowMillis).map(Restart::getNode).orElse(0);
+    draft.nodes().forEach(node -> node.restarts = node.id == restarting);
     SortedSet<Integer> drained = drained(draft);
     Brakes brakes = new Brakes(draft, settings, nowMillis);
     VoterRules voters = new VoterRules(draft, brakes, settings);

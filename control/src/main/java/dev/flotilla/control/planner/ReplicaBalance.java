@@ -103,7 +103,7 @@ final class ReplicaBalance {
   private void move(DraftGroup group, DraftNode from, DraftNode to) {
     Optional<String> brake =
         brakes
-            .automatic()
+            .optional()
             .or(brakes::urgentFirst)
             .or(() -> VoterRules.optionalMove(brakes, group))
             .or(() -> brakes.uptime(to))

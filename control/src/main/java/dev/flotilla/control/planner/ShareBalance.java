@@ -108,7 +108,7 @@ final class ShareBalance {
                 excess(group) < 0 ? "fewer" : "more");
     Optional<String> brake =
         brakes
-            .automatic()
+            .optional()
             .or(this::oldClients)
             .or(() -> brakes.staysUneven(group))
             .or(brakes::urgentFirst)

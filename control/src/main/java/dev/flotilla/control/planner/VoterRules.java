@@ -78,8 +78,10 @@ final class VoterRules {
   }
 
   private static Optional<String> maintenance(DraftNode node) {
+    String why =
+        node.restarts ? "%s is being restarted" : "%1$s is paused; run flotilla nodes resume %1$s";
     return Brakes.isInMaintenance(node)
-        ? Optional.of("%1$s is paused; run flotilla nodes resume %1$s".formatted(node.name))
+        ? Optional.of(why.formatted(node.name))
         : Optional.empty();
   }
 
@@ -180,7 +182,7 @@ final class VoterRules {
     }
     Optional<String> brake =
         brakes
-            .automatic()
+            .optional()
             .or(brakes::urgentFirst)
             .or(() -> optionalMove(brakes, group))
             .or(() -> brakes.uptime(to))

@@ -1,7 +1,8 @@
-package dev.flotilla.text;
+package dev.flotilla.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.text.Units;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -44,4 +45,13 @@ class UnitsTest {
     assertThat(DidYouMean.among("zebra", List.of("heartbeat", "limits"))).isEmpty();
   }
 
+  @Test
+  void addressesMayBeIpv6InBrackets() {
+    assertThat(HostPort.parse("[::1]:80")).contains(new HostPort("::1", 80));
+    assertThat(HostPort.parse("[::1]:80").orElseThrow()).hasToString("[::1]:80");
+    assertThat(HostPort.parse("::1:80")).isEmpty();
+    assertThat(HostPort.parse("host")).isEmpty();
+    assertThat(HostPort.parse("host:0")).isEmpty();
+    assertThat(HostPort.parse("host:70000")).isEmpty();
+  }
 }
