@@ -1,10 +1,10 @@
 package dev.flotilla.control.planner;
 
-import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.Restart;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;

@@ -80,9 +80,7 @@ final class VoterRules {
   private static Optional<String> maintenance(DraftNode node) {
     String why =
         node.restarts ? "%s is being restarted" : "%1$s is paused; run flotilla nodes resume %1$s";
-    return Brakes.isInMaintenance(node)
-        ? Optional.of(why.formatted(node.name))
-        : Optional.empty();
+    return Brakes.isInMaintenance(node) ? Optional.of(why.formatted(node.name)) : Optional.empty();
   }
 
   private Optional<String> notDeadYet(DraftNode node) {
