@@ -26,6 +26,7 @@
     <module>kv-fsm</module>
     <module>control</module>
     <module>backup</module>
+    <module>backup-plugins</module>
     <module>load-balancer</module>
     <module>server</module>
     <module>simulation</module>
@@ -67,6 +68,8 @@
     <resilience4j.version>2.4.0</resilience4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <nimbus.version>10.10</nimbus.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <tink.version>1.24.0</tink.version>
     <picocli.version>4.7.7</picocli.version>
     <helm-java.version>0.0.21</helm-java.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>

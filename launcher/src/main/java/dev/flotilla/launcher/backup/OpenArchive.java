@@ -1,10 +1,14 @@
 package dev.flotilla.launcher.backup;
 
 import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.storage.Target;
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +31,16 @@ public final class OpenArchive implements AutoCloseable {
 
   public Archive archive() {
     return archive;
+  }
+
+  /** Like {@link Archive#generations(String)}, but an empty target is most likely a wrong path. */
+  List<Generation> generations(@Nullable String only) throws ArchiveException {
+    List<Generation> generations = archive.generations(only);
+    if (generations.isEmpty()) {
+      throw CommandFailure.notFound(
+          target.location() + " has no backup.", "Take one with flotilla backup create.");
+    }
+    return generations;
   }
 
   @Override

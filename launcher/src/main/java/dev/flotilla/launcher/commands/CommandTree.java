@@ -9,6 +9,7 @@ import dev.flotilla.launcher.admin.InitCommand;
 import dev.flotilla.launcher.admin.MembersCommand;
 import dev.flotilla.launcher.admin.StepDownCommand;
 import dev.flotilla.launcher.admin.UpgradeCommand;
+import dev.flotilla.launcher.backup.BackupCommand;
 import dev.flotilla.launcher.certs.CertCommand;
 import dev.flotilla.launcher.data.BatchCommand;
 import dev.flotilla.launcher.data.ElectCommand;
@@ -61,7 +62,7 @@ public final class CommandTree {
       List.of(
           """
           up start stop restart logs node init balancer
-          get set delete scan cas incr batch lock elect watch export import
+          get set delete scan cas incr batch lock elect watch export import backup
           status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
@@ -131,6 +132,7 @@ public final class CommandTree {
       case "members" -> withHelp(annotated(new MembersCommand(terminal)));
       case "access" -> withHelp(annotated(new AccessCommand(terminal)));
       case "cert" -> withHelp(annotated(new CertCommand(terminal)));
+      case "backup" -> withHelp(BackupCommand.commandLine(terminal, FACTORY));
       case "chaos" -> withHelp(ChaosCommand.commandLine(terminal));
       case "get", "set", "delete", "cas", "incr" -> withHelp(method(KeyCommands.class, name));
       case "status", "health", "verify" -> withHelp(method(ClusterCommands.class, name));

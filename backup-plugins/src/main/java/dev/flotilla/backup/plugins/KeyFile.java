@@ -1,0 +1,188 @@
+package dev.flotilla.backup.plugins;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.crypto.tink.InsecureSecretKeyAccess;
+import com.google.crypto.tink.Key;
+import com.google.crypto.tink.KeysetHandle;
+import com.google.crypto.tink.RegistryConfiguration;
+import com.google.crypto.tink.StreamingAead;
+import com.google.crypto.tink.TinkJsonProtoKeysetFormat;
+import com.google.crypto.tink.prf.PredefinedPrfParameters;
+import com.google.crypto.tink.prf.PrfConfig;
+import com.google.crypto.tink.prf.PrfKey;
+import com.google.crypto.tink.prf.PrfSet;
+import com.google.crypto.tink.streamingaead.PredefinedStreamingAeadParameters;
+import com.google.crypto.tink.streamingaead.StreamingAeadConfig;
+import com.google.crypto.tink.streamingaead.StreamingAeadKey;
+import dev.flotilla.backup.format.Encryption;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.util.Set;
+
+/**
+ * A Tink keyset in JSON. Each rotation adds a pair of keys: one encrypts, one makes the objects'
+ * names. The last pair writes. New names mean that a backup shares no object of an earlier key, so
+ * that key is no longer needed once its backups are pruned.
+ */
+final class KeyFile {
+  private static final long MAX_BYTES = 1 << 20;
+
+  static {
+    try {
+      StreamingAeadConfig.register();
+      PrfConfig.register();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private KeyFile() {}
+
+  static Encryption read(Path file) throws IOException {
+    try {
+      return encryption(parse(file));
+    } catch (GeneralSecurityException e) {
+      throw notAKey(file);
+    }
+  }
+
+  private static Encryption encryption(KeysetHandle keys) throws GeneralSecurityException {
+    return new TinkEncryption(
+        only(keys, StreamingAeadKey.class)
+            .getPrimitive(RegistryConfiguration.get(), StreamingAead.class),
+        only(keys, PrfKey.class).getPrimitive(RegistryConfiguration.get(), PrfSet.class));
+  }
+
+  /** The keys of one kind, newest first, because decryption tries them in order. */
+  private static KeysetHandle only(KeysetHandle keys, Class<? extends Key> kind)
+      throws GeneralSecurityException {
+    KeysetHandle.Builder chosen = KeysetHandle.newBuilder();
+    for (int i = keys.size() - 1; i >= 0; i--) {
+      Key key = keys.getAt(i).getKey();
+      if (kind.isInstance(key)) {
+        KeysetHandle.Builder.Entry entry = KeysetHandle.importKey(key).withRandomId();
+        chosen.addEntry(chosen.size() == 0 ? entry.makePrimary() : entry);
+      }
+    }
+    return chosen.build();
+  }
+
+  static void create(Path file) throws IOException {
+    try {
+      write(file, withNewPair(KeysetHandle.newBuilder()));
+      syncFolder(file);
+    } catch (FileAlreadyExistsException e) {
+      throw new IOException(
+          file + " exists, and backups may need it. `flotilla backup key rotate` adds a key to it",
+          e);
+    } catch (NoSuchFileException | AccessDeniedException e) {
+      throw new IOException(
+          "cannot write " + file + ": its folder is missing, or may not be written to", e);
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot make a key: " + e.getMessage(), e);
+    }
+  }
+
+  static int rotate(Path given) throws IOException {
+    KeysetHandle keys;
+    try {
+      KeysetHandle old = parse(given);
+      var _ = encryption(old);
+      keys = withNewPair(KeysetHandle.newBuilder(old));
+    } catch (GeneralSecurityException e) {
+      throw notAKey(given);
+    }
+    Path file = given.toRealPath();
+    // Its name also keeps a second rotation out, which would lose the first one's key.
+    Path next = file.resolveSibling(file.getFileName() + ".next");
+    try {
+      write(next, keys);
+    } catch (FileAlreadyExistsException e) {
+      throw new IOException(next + " exists. Delete it, unless another rotation is running", e);
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot make a key: " + e.getMessage(), e);
+    }
+    try {
+      // Root may rotate the key of a service's user.
+      PosixFileAttributes was = Files.readAttributes(file, PosixFileAttributes.class);
+      PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
+      view.setOwner(was.owner());
+      view.setGroup(was.group());
+      view.setPermissions(was.permissions());
+      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      Files.deleteIfExists(next);
+      throw e;
+    }
+    syncFolder(file);
+    return keys.size() / 2;
+  }
+
+  private static KeysetHandle withNewPair(KeysetHandle.Builder keys)
+      throws GeneralSecurityException {
+    return keys.addEntry(
+            KeysetHandle.generateEntryFromParameters(
+                    PredefinedStreamingAeadParameters.AES256_GCM_HKDF_4KB)
+                .withRandomId()
+                .makePrimary())
+        .addEntry(
+            KeysetHandle.generateEntryFromParameters(PredefinedPrfParameters.HMAC_SHA256_PRF)
+                .withRandomId())
+        .build();
+  }
+
+  private static KeysetHandle parse(Path file) throws IOException, GeneralSecurityException {
+    try {
+      if (Files.size(file) > MAX_BYTES || Files.isDirectory(file)) {
+        throw notAKey(file);
+      }
+      return TinkJsonProtoKeysetFormat.parseKeyset(
+          new String(Files.readAllBytes(file), UTF_8), InsecureSecretKeyAccess.get());
+    } catch (NoSuchFileException e) {
+      throw new IOException("there is no key file " + file, e);
+    } catch (AccessDeniedException e) {
+      throw new IOException("the key file " + file + " may not be read by this user", e);
+    }
+  }
+
+  private static void write(Path file, KeysetHandle keys)
+      throws IOException, GeneralSecurityException {
+    ByteBuffer json =
+        UTF_8.encode(
+            TinkJsonProtoKeysetFormat.serializeKeyset(keys, InsecureSecretKeyAccess.get()) + "\n");
+    try (FileChannel out =
+        FileChannel.open(
+            file,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+      while (json.hasRemaining()) {
+        out.write(json);
+      }
+      out.force(true);
+    }
+  }
+
+  private static void syncFolder(Path file) throws IOException {
+    try (FileChannel folder = FileChannel.open(file.toAbsolutePath().resolveSibling("."))) {
+      folder.force(true);
+    }
+  }
+
+  /** Without the cause, whose message may quote the file. */
+  private static IOException notAKey(Path file) {
+    return new IOException(file + " is not a key file of flotilla backup key create");
+  }
+}

@@ -1,0 +1,66 @@
+package dev.flotilla.backup.plugins;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.crypto.tink.StreamingAead;
+import com.google.crypto.tink.prf.PrfSet;
+import dev.flotilla.backup.format.Encryption;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.security.GeneralSecurityException;
+import java.util.Arrays;
+
+/** Tink's streaming AEAD with the object's name as associated data. */
+final class TinkEncryption implements Encryption {
+  private static final int HASH_BYTES = 32;
+
+  private final StreamingAead aead;
+  private final PrfSet names;
+
+  TinkEncryption(StreamingAead aead, PrfSet names) {
+    this.aead = aead;
+    this.names = names;
+  }
+
+  @Override
+  public byte[] encrypt(String name, byte[] content) throws GeneralSecurityException {
+    ByteArrayOutputStream bytes =
+        new ByteArrayOutputStream(content.length + content.length / 200 + 128);
+    try (OutputStream out = aead.newEncryptingStream(bytes, name.getBytes(UTF_8))) {
+      out.write(content);
+    } catch (IOException e) {
+      throw new GeneralSecurityException(e);
+    }
+    return bytes.toByteArray();
+  }
+
+  @Override
+  public byte[] decrypt(String name, byte[] bytes, int offset, int length)
+      throws GeneralSecurityException {
+    byte[] content = new byte[length];
+    try (InputStream in =
+        aead.newDecryptingStream(
+            new ByteArrayInputStream(bytes, offset, length), name.getBytes(UTF_8))) {
+      // The content is shorter than its ciphertext, so this reads and checks the last segment too.
+      int size = in.readNBytes(content, 0, length);
+      if (size == length) {
+        throw new GeneralSecurityException("no ciphertext");
+      }
+      return Arrays.copyOf(content, size);
+    } catch (IOException e) {
+      throw new GeneralSecurityException(e);
+    }
+  }
+
+  @Override
+  public byte[] keyedHash(byte[] sha256) {
+    try {
+      return names.computePrimary(sha256, HASH_BYTES);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("HMAC-SHA256 takes any input", e);
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.write.WriterSession;
+import dev.flotilla.control.source.ClusterSource;
+import dev.flotilla.control.source.GrpcClusterSource;
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.net.Network;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.tls.Credentials;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A backup command's connection to the nodes. */
+final class AgentConnection implements AutoCloseable {
+  private static final Duration LEASE_POLL = Duration.ofMillis(500);
+
+  private final @Nullable Credentials credentials;
+  private final Network network;
+  private final ClusterSource source;
+
+  /** Uses the certificate {@code backup}, or the operator's where that is missing. */
+  AgentConnection(ClusterOption cluster) {
+    ClusterConfig config = cluster.config();
+    ClusterConfig.Tls tls = config.security().tls();
+    boolean asAdmin =
+        tls != null
+            && Files.notExists(tls.files(ProcessCredentials.BACKUP).certificate())
+            && Files.exists(tls.files(ProcessCredentials.ADMIN).certificate());
+    credentials =
+        ProcessCredentials.load(
+            config, asAdmin ? ProcessCredentials.ADMIN : ProcessCredentials.BACKUP);
+    network = new Network(1).with(credentials);
+    source = new GrpcClusterSource(config.clusterId(), config.grpcAddresses().values(), network);
+  }
+
+  /** Takes the target's lease. Waits as long as that of a killed writer lasts. */
+  WriterSession write(Archive archive, String command, Terminal terminal)
+      throws IOException, InterruptedException {
+    String writer =
+        "flotilla backup %s (pid %d on %s)"
+            .formatted(command, ProcessHandle.current().pid(), host());
+    long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
+    for (boolean first = true; ; first = false) {
+      try {
+        return WriterSession.open(source, archive, writer);
+      } catch (SourceException e) {
+        if (e.reason() != SourceException.Reason.LEASE_TAKEN || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        if (first) {
+          terminal.progress("waiting for another writer's lease to end");
+        }
+        Thread.sleep(LEASE_POLL);
+      }
+    }
+  }
+
+  /** Without asking DNS. */
+  private static String host() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+    } catch (IOException e) {
+      return Objects.requireNonNullElse(System.getenv("HOSTNAME"), "an unknown host");
+    }
+  }
+
+  @Override
+  public void close() {
+    source.close();
+    network.close();
+    if (credentials != null) {
+      credentials.close();
+    }
+  }
+}

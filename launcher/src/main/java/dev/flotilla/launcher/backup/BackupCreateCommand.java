@@ -1,0 +1,73 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.backup.write.BackupJob;
+import dev.flotilla.backup.write.WriterSession;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.launcher.topology.Amounts;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.server.json.Json;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "create",
+    description = {
+      "Takes one backup while the cluster keeps serving.",
+      "",
+      "It has every write that was acknowledged before the command began. Files that the target",
+      "has already are not sent again. An interrupted command can be repeated."
+    })
+final class BackupCreateCommand implements Callable<Integer> {
+  @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
+  private String target = "";
+
+  @Mixin private TargetOptions targetOptions = new TargetOptions();
+  @Mixin private WriteOptions writeOptions = new WriteOptions();
+  @Mixin private ClusterOption cluster = new ClusterOption();
+  @Mixin private OutputOption output = new OutputOption();
+
+  private final Terminal terminal;
+
+  BackupCreateCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    Terminal text = output.json() ? terminal.withoutText() : terminal;
+    try (OpenArchive open = writeOptions.open(targetOptions, target);
+        AgentConnection agent = new AgentConnection(cluster);
+        WriterSession session = agent.write(open.archive(), "create", text)) {
+      BackupJob.Result made =
+          new BackupJob(session, ProgressDisplay.meter(text), writeOptions.readBack()).run();
+      BackupManifest backup = made.manifest();
+      String time = Instant.ofEpochMilli(backup.getCut().getMillis()).toString();
+      output.print(
+          terminal,
+          Json.object(
+              "id", backup.getId(),
+              "time", time,
+              "generation", session.generation(),
+              "groups", backup.getGroupsCount(),
+              "bytes", made.bytes(),
+              "sentBytes", made.sentBytes()),
+          "Backup %s is complete: %d groups as of %s, %s, of which %s were sent."
+              .formatted(
+                  backup.getId(),
+                  backup.getGroupsCount(),
+                  time,
+                  Amounts.bytes(made.bytes()),
+                  Amounts.bytes(Math.min(made.sentBytes(), made.bytes()))));
+      return ExitCode.DONE;
+    } catch (IOException e) {
+      throw BackupFailures.of(e);
+    }
+  }
+}

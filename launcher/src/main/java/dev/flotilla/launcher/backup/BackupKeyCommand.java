@@ -1,0 +1,52 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.io.IOException;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "key",
+    synopsisSubcommandLabel = "COMMAND",
+    description = "Makes and rotates the key that encrypts backups.")
+final class BackupKeyCommand {
+  private final Terminal terminal;
+
+  BackupKeyCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Command(name = "create", description = "Writes a new key file. It never replaces one.")
+  int create(@Parameters(paramLabel = "FILE", description = "The key file.") Path file) {
+    try {
+      PluginLoader.load().createKey(file);
+    } catch (IOException e) {
+      throw BackupFailures.of(e);
+    }
+    terminal.line(
+        "Wrote "
+            + file
+            + ". Keep a copy away from the cluster and the target: no backup can be read without it.");
+    return ExitCode.DONE;
+  }
+
+  @Command(
+      name = "rotate",
+      description =
+          "Adds a key for new backups to a key file. The earlier keys stay, for earlier backups.")
+  int rotate(@Parameters(paramLabel = "FILE", description = "The key file.") Path file) {
+    try {
+      int keys = PluginLoader.load().rotateKey(file);
+      terminal.line(
+          file
+              + " has "
+              + keys
+              + " keys now. Replace your copies of it, and restart flotilla backup run.");
+    } catch (IOException e) {
+      throw BackupFailures.of(e);
+    }
+    return ExitCode.DONE;
+  }
+}

@@ -1,0 +1,224 @@
+package dev.flotilla.launcher.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.flotilla.backup.service.ArchiveService;
+import dev.flotilla.backup.service.ServiceSettings;
+import dev.flotilla.backup.service.ServiceTask;
+import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.write.WriterSession;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.raft.env.DirectoryLock;
+import dev.flotilla.raft.env.SystemClock;
+import dev.flotilla.text.Units;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "run",
+    description = {
+      "Takes backups, archives the log and prunes, until it is stopped.",
+      "",
+      "Any time since the oldest kept backup can then be restored, to about five seconds. While the",
+      "target is down, the log waits in the spool; writes to the cluster never wait."
+    })
+final class BackupRunCommand implements Callable<Integer> {
+  private static final Duration MIN_CUT_PERIOD = Duration.ofMillis(100);
+  private static final Duration MAX_CUT_PERIOD = Duration.ofSeconds(30);
+  private static final Duration STOP_TIME = Duration.ofSeconds(15);
+
+  @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
+  private String target = "";
+
+  @Option(
+      names = "--every",
+      paramLabel = "PERIOD",
+      converter = PeriodConverter.class,
+      description = "Time between two backups. Default: 24h.")
+  private Duration every = Duration.ofHours(24);
+
+  @Option(
+      names = "--keep",
+      paramLabel = "PERIOD",
+      converter = PeriodConverter.class,
+      description = "How far back every time stays restorable. Default: 14d.")
+  private Duration keep = Duration.ofDays(14);
+
+  @Option(
+      names = "--cut-every",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Time between two restorable points, from 100ms to 30s. Default: 5s.")
+  private Duration cutEvery = Duration.ofSeconds(5);
+
+  @Option(
+      names = "--prune-every",
+      paramLabel = "PERIOD",
+      converter = PeriodConverter.class,
+      description = "Time between two rounds of pruning and of merging small objects. Default: 1h.")
+  private Duration pruneEvery = Duration.ofHours(1);
+
+  @Option(
+      names = "--spool",
+      paramLabel = "DIR",
+      description = "Where the log waits for the target. Default: ./flotilla-spool.")
+  private Path spool = Path.of("flotilla-spool");
+
+  @Option(
+      names = "--spool-limit",
+      paramLabel = "SIZE",
+      description = "The most that the spool holds. Default: 1GiB.")
+  private String spoolLimit = "1GiB";
+
+  @Mixin private TargetOptions targetOptions = new TargetOptions();
+  @Mixin private WriteOptions writeOptions = new WriteOptions();
+  @Mixin private ClusterOption cluster = new ClusterOption();
+
+  private final Terminal terminal;
+
+  BackupRunCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    ServiceSettings settings = settings();
+    try (OpenArchive open = writeOptions.open(targetOptions, target);
+        AgentConnection agent = new AgentConnection(cluster);
+        WriterSession session = agent.write(open.archive(), "run", terminal)) {
+      String location = open.archive().store().location();
+      // Each target has a spool of its own.
+      Path folder = spool.resolve(UUID.nameUUIDFromBytes(location.getBytes(UTF_8)).toString());
+      try (DirectoryLock _ = lock(folder)) {
+        ArchiveService service =
+            new ArchiveService(
+                session,
+                new FolderTarget(folder.resolve("segments")),
+                settings,
+                new SystemClock(),
+                ProgressDisplay.meter(terminal),
+                this::log);
+        StopSignals signals = StopSignals.install();
+        log("archiving the cluster %s to %s".formatted(session.cluster(), location));
+        serve(service, signals);
+      }
+      return ExitCode.DONE;
+    } catch (IOException e) {
+      throw BackupFailures.of(e);
+    }
+  }
+
+  private ServiceSettings settings() {
+    if (cutEvery.compareTo(MIN_CUT_PERIOD) < 0 || cutEvery.compareTo(MAX_CUT_PERIOD) > 0) {
+      throw CommandFailure.usage("--cut-every: expected a duration from 100ms to 30s.", "");
+    }
+    long spoolBytes =
+        Units.parseBytes(spoolLimit)
+            .filter(bytes -> bytes > 0)
+            .orElseThrow(() ->
+                CommandFailure.usage(
+                    "--spool-limit: expected " + Units.BYTES_FORM + ", found " + spoolLimit + ".",
+                    ""));
+    return new ServiceSettings(
+        every, keep, cutEvery, pruneEvery, spoolBytes, writeOptions.readBack());
+  }
+
+  private static DirectoryLock lock(Path folder) {
+    try {
+      return DirectoryLock.acquire(folder);
+    } catch (IOException e) {
+      throw CommandFailure.failed(
+          "The spool " + folder + " cannot be used: " + e + ".",
+          "Name another folder with --spool.",
+          e);
+    }
+  }
+
+  private void serve(ArchiveService service, StopSignals signals)
+      throws IOException, InterruptedException {
+    CountDownLatch stop = new CountDownLatch(1);
+    List<CompletableFuture<Void>> tasks =
+        service.tasks().stream().map(task -> start(task.name(), () -> repeat(task, stop))).toList();
+    CompletableFuture<Object> firstEnd =
+        CompletableFuture.anyOf(tasks.toArray(CompletableFuture<?>[]::new));
+    boolean asked = signals.awaitOr(firstEnd.exceptionally(_ -> false));
+    stop.countDown();
+    try {
+      if (asked) {
+        // A backup that is under way is abandoned; the next one reuses its objects.
+        start(
+                "finishing",
+                () -> {
+                  tasks.subList(0, 2).forEach(CompletableFuture::join);
+                  service.finish();
+                })
+            .get(STOP_TIME.toSeconds(), TimeUnit.SECONDS);
+        log("stopped; the archive has all that was committed until now");
+      } else {
+        firstEnd.get();
+      }
+    } catch (TimeoutException e) {
+      log("stopped before the newest writes were archived; the next start goes on from here");
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof IOException failure)) {
+        throw new IllegalStateException(e.getCause());
+      }
+      if (!asked) {
+        throw failure;
+      }
+      log("stopped before the newest writes were archived: " + failure.getMessage());
+    }
+  }
+
+  private static void repeat(ServiceTask task, CountDownLatch stop)
+      throws IOException, InterruptedException {
+    Duration pause = Duration.ZERO;
+    while (!stop.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
+      pause = task.step();
+    }
+  }
+
+  private interface Blocking {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private static CompletableFuture<Void> start(String name, Blocking work) {
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    Thread.ofPlatform()
+        .daemon()
+        .name(name)
+        .start(() -> {
+          try {
+            work.run();
+            ended.complete(null);
+          } catch (Exception | Error e) {
+            ended.completeExceptionally(e);
+          }
+        });
+    return ended;
+  }
+
+  private void log(String line) {
+    terminal.line(Instant.now().truncatedTo(ChronoUnit.SECONDS) + " " + line);
+  }
+}

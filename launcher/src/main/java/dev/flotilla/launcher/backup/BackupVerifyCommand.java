@@ -1,0 +1,115 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.verify.ArchiveVerifier;
+import dev.flotilla.backup.verify.ReplayCheck;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.launcher.topology.Amounts;
+import dev.flotilla.server.json.Json;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "verify",
+    description =
+        "Reads all of a target, and names every object that is missing or damaged. Needs no cluster.")
+final class BackupVerifyCommand implements Callable<Integer> {
+  @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
+  private String target = "";
+
+  @Option(names = "--generation", paramLabel = "NAME", description = "Only this generation.")
+  private @Nullable String only;
+
+  @Option(
+      names = "--deep",
+      description =
+          "Also replays each backup with its log, and checks the states against their hashes.")
+  private boolean deep;
+
+  @Option(
+      names = "--work-dir",
+      paramLabel = "DIR",
+      description =
+          "Where --deep replays; it needs room for twice a backup. Default: the system's temporary folder.")
+  private @Nullable Path workDirectory;
+
+  @Mixin private TargetOptions targetOptions = new TargetOptions();
+  @Mixin private OutputOption output = new OutputOption();
+
+  private final Terminal terminal;
+
+  BackupVerifyCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    ProgressMeter progress =
+        ProgressDisplay.meter(output.json() ? terminal.withoutText() : terminal);
+    ArchiveVerifier.Findings found;
+    try (OpenArchive open = targetOptions.open(target)) {
+      Archive archive = open.archive();
+      found =
+          ArchiveVerifier.verify(
+              archive,
+              open.generations(only),
+              deep ? point -> replay(archive, point, progress) : null,
+              progress);
+    } catch (IOException e) {
+      throw BackupFailures.of(e);
+    }
+    if (found.backups() == 0 && found.problems().isEmpty()) {
+      throw CommandFailure.notFound(target + " has no complete backup.", "");
+    }
+    boolean intact = found.problems().isEmpty();
+    List<String> lines = new ArrayList<>(found.problems());
+    if (intact) {
+      lines.add(
+          terminal.green(
+              "Intact: %d %s, %s%s."
+                  .formatted(
+                      found.backups(),
+                      found.backups() == 1 ? "backup" : "backups",
+                      Amounts.bytes(found.bytes()),
+                      deep ? ", replayed and audited" : "")));
+    } else {
+      lines.add(
+          terminal.red(
+              found.affected().isEmpty()
+                  ? "No backup is affected. The next backup repairs this."
+                  : "Affected backups: "
+                      + String.join(", ", found.affected())
+                      + ". Take a new backup now."));
+    }
+    output.print(
+        terminal,
+        Json.object(
+            "intact", intact,
+            "backups", found.backups(),
+            "bytes", found.bytes(),
+            "problems", found.problems(),
+            "affected", found.affected()),
+        lines.toArray(String[]::new));
+    return intact ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  private List<String> replay(Archive archive, RestorePoint point, ProgressMeter progress)
+      throws IOException {
+    try (WorkFolder work = new WorkFolder(workDirectory)) {
+      return new ReplayCheck(archive, work.workspace(), progress).check(point);
+    }
+  }
+}

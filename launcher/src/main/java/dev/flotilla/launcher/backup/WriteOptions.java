@@ -1,0 +1,37 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.launcher.exit.CommandFailure;
+import picocli.CommandLine.Option;
+
+/** Options of the commands that add backups to a target. */
+final class WriteOptions {
+  @Option(
+      names = "--no-encryption",
+      description =
+          "Allows S3 without --key, although a backup has all data and the hashes of passwords.")
+  private boolean noEncryption;
+
+  @Option(
+      names = "--no-read-back",
+      description =
+          "Shares the objects of earlier backups without reading and checking them. Saves downloads.")
+  private boolean noReadBack;
+
+  boolean readBack() {
+    return !noReadBack;
+  }
+
+  OpenArchive open(TargetOptions options, String target) {
+    if (noEncryption && options.keyFile().isPresent()) {
+      throw CommandFailure.usage(
+          "--no-encryption contradicts the key " + options.keyFile().get() + ".",
+          "Leave out one of them.");
+    }
+    if (TargetOptions.isS3(target) && !noEncryption && options.keyFile().isEmpty()) {
+      throw CommandFailure.usage(
+          "A backup has all data and the hashes of passwords, so S3 needs --key or --no-encryption.",
+          "Make a key with: flotilla backup key create FILE");
+    }
+    return options.open(target);
+  }
+}
