@@ -1,5 +1,7 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.control.source.GrpcClusterSource;
+import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
@@ -190,6 +192,8 @@ public final class BalancerServer implements AutoCloseable {
     WebServer web =
         WebServer.start(options.http(), application.routes(), application, gate, network, registry);
     closers.push(web::close);
+    ClusterSource source = new GrpcClusterSource(cluster.clusterId(), seeds, network);
+    closers.push(source::close);
     for (EtcdOptions etcd : options.etcd()) {
       Optional<BalancerList> balancers =
           BalancerList.join(cluster.groups(), router, environment, etcd.group(), etcd.clientUrl());
@@ -200,7 +204,7 @@ public final class BalancerServer implements AutoCloseable {
               etcd.group(),
               cluster.clusterId(),
               etcd.clientUrl(),
-              new RoutedCluster(router, watch, etcd.group(), balancers),
+              new RoutedCluster(router, watch, etcd.group(), balancers, source),
               access,
               environment,
               network.nextLoop(),

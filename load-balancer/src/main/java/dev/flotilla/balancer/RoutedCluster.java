@@ -1,5 +1,8 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.control.source.ClusterSource;
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.etcd.HostCluster;
 import dev.flotilla.balancer.view.ClusterWatch;
@@ -15,7 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The cluster around one etcd group, as this balancer sees it. */
-record RoutedCluster(Router router, ClusterWatch watch, int group, Optional<BalancerList> balancers)
+record RoutedCluster(Router router, ClusterWatch watch, int group, Optional<BalancerList> balancers, ClusterSource source)
     implements HostCluster {
   @Override
   public int level() {
@@ -30,6 +33,16 @@ record RoutedCluster(Router router, ClusterWatch watch, int group, Optional<Bala
   @Override
   public Collection<String> clientUrls() {
     return balancers.map(BalancerList::clientUrls).orElse(List.of());
+  }
+
+  @Override
+  public String groupName() {
+    return router.layout().group(group).map(GroupView::name).orElse("");
+  }
+
+  @Override
+  public SourceCheckpoint checkpoint() throws SourceException {
+    return source.checkpoint(group, 0);
   }
 
   @Override

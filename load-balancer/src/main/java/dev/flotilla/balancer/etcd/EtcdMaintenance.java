@@ -33,10 +33,6 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaim space)
         MaintenanceGrpc.getDefragmentMethod(),
         (_, call) ->
             space.defragment(call).thenApply(_ -> DefragmentResponse.getDefaultInstance()));
-    // etcd sends its own database file, which only an etcd can restore.
-    methods.refuse(
-        MaintenanceGrpc.getSnapshotMethod(),
-        _ -> EtcdErrors.unsupported("this store has no etcd database file"));
     methods.refuse(
         MaintenanceGrpc.getMoveLeaderMethod(),
         request ->

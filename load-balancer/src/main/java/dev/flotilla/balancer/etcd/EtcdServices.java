@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.client.history.TaskLoop;
@@ -37,6 +38,7 @@ public final class EtcdServices implements AutoCloseable {
   private final OpenCalls calls;
   private final HostCluster host;
   private final LockQueues queues;
+  private final SnapshotCalls snapshots;
   private final List<ServerServiceDefinition> definitions;
 
   /**
@@ -64,6 +66,7 @@ public final class EtcdServices implements AutoCloseable {
     EtcdCluster cluster = new EtcdCluster(store.identity(), host);
     SpaceReclaim space = new SpaceReclaim(store, host, environment.timer());
     this.maintenance = new EtcdMaintenance(store, cluster, space);
+    this.snapshots = new SnapshotCalls(store, host, clusterId);
     MethodTable methods = new MethodTable();
     new EtcdKv(store, calls.feed, host, space).addTo(methods);
     methods.stream(WatchGrpc.getWatchMethod(), client -> watch(client, network));
@@ -71,6 +74,7 @@ public final class EtcdServices implements AutoCloseable {
     new EtcdLocks(queues).addTo(methods);
     cluster.addTo(methods);
     maintenance.addTo(methods);
+    methods.open(MaintenanceGrpc.getSnapshotMethod(), (_, client) -> snapshots.save(client));
     new EtcdAuth(store, access, methods).addMethods();
     EtcdHealth.addTo(methods);
     this.definitions = methods.definitions();
@@ -113,6 +117,7 @@ public final class EtcdServices implements AutoCloseable {
    */
   @Override
   public void close() {
+    snapshots.close();
     CompletableFuture.runAsync(calls::close, calls.loop)
         .thenComposeAsync(_ -> queues.removals(), calls.loop)
         .completeOnTimeout(null, CLOSE_SECONDS, TimeUnit.SECONDS)

@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RawAnswer;
 import dev.flotilla.client.routing.RawRequest;
@@ -7,7 +9,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What etcd's services need of the cluster around their group. No method blocks. */
+/** What etcd's services need of the cluster around their group. Only {@link #checkpoint} blocks. */
 public interface HostCluster {
   /** See {@link dev.flotilla.proto.level.Levels}. */
   int level();
@@ -17,6 +19,12 @@ public interface HostCluster {
 
   /** Where clients reach this group at the live balancers. May lack this balancer. */
   Collection<String> clientUrls();
+
+  /** The name of the group. */
+  String groupName();
+
+  /** Pins a checkpoint of the group, with every write that was acknowledged before the call. */
+  SourceCheckpoint checkpoint() throws SourceException;
 
   /** The ids of the groups with sharded keys. */
   List<Integer> shardedGroups();

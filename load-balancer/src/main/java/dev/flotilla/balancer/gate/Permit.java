@@ -201,6 +201,14 @@ public final class Permit implements AutoCloseable {
     return authorise(RequiredAccess.delete(keys, revealsKeys), audit().wants(true), true);
   }
 
+  /**
+   * Authorises a copy of a whole keyspace, which is always audited. Returns the refusal, or null if
+   * allowed.
+   */
+  public KvAnswer.@Nullable Failed decideSnapshot() {
+    return authorise(RequiredAccess.snapshot(), true, true);
+  }
+
   private boolean needsNoCheck(boolean audited) {
     return !audited && gate.access().rules().isOpen();
   }

@@ -51,6 +51,10 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
     return new RequiredAccess("watch", Level.USER, read(keys));
   }
 
+  static RequiredAccess snapshot() {
+    return new RequiredAccess("snapshot", Level.OPERATE, read(KeyInterval.ALL));
+  }
+
   static RequiredAccess delete(KeyInterval keys, boolean reads) {
     return new RequiredAccess("delete_prefix", Level.USER, List.of(new Use(keys, reads, true)));
   }

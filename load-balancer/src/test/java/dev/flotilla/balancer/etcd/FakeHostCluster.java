@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RawAnswer;
 import dev.flotilla.client.routing.RawRequest;
@@ -12,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 public final class FakeHostCluster implements HostCluster {
   public volatile int level = Levels.NEWEST;
   public volatile boolean diskFull;
+  public final FakeCheckpoints checkpoints = new FakeCheckpoints();
   public volatile List<String> clientUrls = List.of();
 
   @Override
@@ -27,6 +30,16 @@ public final class FakeHostCluster implements HostCluster {
   @Override
   public Collection<String> clientUrls() {
     return clientUrls;
+  }
+
+  @Override
+  public String groupName() {
+    return "etcd";
+  }
+
+  @Override
+  public SourceCheckpoint checkpoint() throws SourceException {
+    return checkpoints.open();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.etcd.Admission;
 import dev.flotilla.balancer.etcd.MethodLevels;
@@ -99,7 +100,7 @@ final class JsonGateway {
             request.permit(),
             request.header("Grpc-Metadata-hasleader"));
     LocalCall call = new LocalCall(method, messages, context.withCancellation(), answers);
-    if (waits) {
+    if (waits || method.equals(MaintenanceGrpc.getSnapshotMethod())) {
       request.onHangUp(() -> {
         call.cancel();
         answers.abandon();

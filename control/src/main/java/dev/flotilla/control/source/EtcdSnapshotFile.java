@@ -1,0 +1,195 @@
+package dev.flotilla.control.source;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.source.v1.CheckpointFile;
+import dev.flotilla.proto.source.v1.EtcdSnapshotHeader;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.DigestInputStream;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * The file of {@code etcdctl snapshot save}: a checkpoint of one group.
+ *
+ * <pre>
+ * 16 bytes  "FlotillaSnapshot"
+ *  4 bytes  the format's version
+ *  4 bytes  the header's length
+ *           EtcdSnapshotHeader
+ *           the checkpoint's files, in the header's order
+ *           zeros up to a multiple of 512 bytes
+ * 32 bytes  SHA-256 of all before
+ * </pre>
+ *
+ * etcd's client takes a size of 32 bytes more than a multiple of 512 as the sign of a whole file.
+ */
+public final class EtcdSnapshotFile {
+  public static final int VERSION = 1;
+
+  private static final byte[] MAGIC = "FlotillaSnapshot".getBytes(StandardCharsets.US_ASCII);
+  private static final int BLOCK_BYTES = 512;
+  private static final int DIGEST_BYTES = 32;
+  private static final int MAX_HEADER_BYTES = 16 << 20;
+  private static final int PART_BYTES = 64 << 20;
+  private static final int BUFFER_BYTES = 256 << 10;
+
+  /** The names become paths, so they must not lead anywhere else. */
+  private static final Pattern FILE_NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]{0,199}");
+
+  /** Opens each file of the checkpoint for writing. The reader closes it. */
+  public interface Destination {
+    OutputStream create(String name) throws IOException;
+  }
+
+  private EtcdSnapshotFile() {}
+
+  public static long sizeBytes(EtcdSnapshotHeader header) {
+    return contentBytes(header) + paddingBytes(header) + DIGEST_BYTES;
+  }
+
+  private static long contentBytes(EtcdSnapshotHeader header) {
+    return MAGIC.length
+        + 2L * Integer.BYTES
+        + header.getSerializedSize()
+        + header.getCheckpoint().getFilesList().stream()
+            .mapToLong(CheckpointFile::getSizeBytes)
+            .sum();
+  }
+
+  private static int paddingBytes(EtcdSnapshotHeader header) {
+    return Math.floorMod(-contentBytes(header), BLOCK_BYTES);
+  }
+
+  /** Writes {@link #sizeBytes} bytes. The header has the description of this checkpoint. */
+  public static void write(EtcdSnapshotHeader header, SourceCheckpoint checkpoint, OutputStream to)
+      throws IOException {
+    MessageDigest digest = sha256();
+    DataOutputStream out = new DataOutputStream(new DigestOutputStream(to, digest));
+    out.write(MAGIC);
+    out.writeInt(VERSION);
+    out.writeInt(header.getSerializedSize());
+    header.writeTo(out);
+    for (SourceCheckpoint.Part part : checkpoint.parts(PART_BYTES)) {
+      try (InputStream in = checkpoint.read(part)) {
+        copy(in, part.length(), out);
+      }
+    }
+    out.write(new byte[paddingBytes(header)]);
+    to.write(digest.digest());
+  }
+
+  /** Whether the stream begins as such a file does, whatever its version. */
+  public static boolean begins(InputStream in) throws IOException {
+    return Arrays.equals(in.readNBytes(MAGIC.length), MAGIC);
+  }
+
+  /**
+   * Reads a whole file. What it has written may be used only if it returns, because the checksum
+   * comes last.
+   *
+   * @throws IOException with a message that continues the file's name, as in "is cut short"
+   */
+  public static EtcdSnapshotHeader unpack(InputStream from, Destination files) throws IOException {
+    MessageDigest digest = sha256();
+    DataInputStream in = new DataInputStream(new DigestInputStream(from, digest));
+    try {
+      EtcdSnapshotHeader header = readHeader(in);
+      for (CheckpointFile file : header.getCheckpoint().getFilesList()) {
+        try (OutputStream out = files.create(file.getName())) {
+          copy(in, file.getSizeBytes(), out);
+        }
+      }
+      in.readFully(new byte[paddingBytes(header)]);
+      byte[] expected = digest.digest();
+      byte[] stored = new byte[DIGEST_BYTES];
+      in.readFully(stored);
+      if (!MessageDigest.isEqual(expected, stored) || in.read() >= 0) {
+        throw new IOException("is damaged: it fails its checksum");
+      }
+      return header;
+    } catch (EOFException e) {
+      throw new IOException("is cut short", e);
+    }
+  }
+
+  /**
+   * Reads only the beginning, which no checksum has confirmed.
+   *
+   * @throws IOException as {@link #unpack} does
+   */
+  public static EtcdSnapshotHeader readHeader(InputStream from) throws IOException {
+    DataInputStream in = new DataInputStream(from);
+    if (!begins(in)) {
+      throw new IOException(
+          "is no snapshot of Flotilla. To bring in the keys of an etcd, see flotilla import");
+    }
+    try {
+      int version = in.readInt();
+      if (version != VERSION) {
+        throw new IOException(
+            "has the format %s, and this release reads only %d"
+                .formatted(Integer.toUnsignedString(version), VERSION));
+      }
+      int length = in.readInt();
+      if (length < 0 || length > MAX_HEADER_BYTES) {
+        throw new IOException("is damaged: its header has no valid length");
+      }
+      byte[] header = new byte[length];
+      in.readFully(header);
+      return checked(EtcdSnapshotHeader.parseFrom(header));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IOException("is damaged: its header cannot be read", e);
+    } catch (EOFException e) {
+      throw new IOException("is cut short", e);
+    }
+  }
+
+  private static EtcdSnapshotHeader checked(EtcdSnapshotHeader header) throws IOException {
+    if (header.getLevel() > Levels.NEWEST) {
+      throw new IOException(
+          "is of level %d, and this release knows the levels up to %d"
+              .formatted(header.getLevel(), Levels.NEWEST));
+    }
+    Set<String> names = new HashSet<>();
+    for (CheckpointFile file : header.getCheckpoint().getFilesList()) {
+      if (!FILE_NAME.matcher(file.getName()).matches()
+          || !names.add(file.getName())
+          || file.getSizeBytes() < 0) {
+        throw new IOException("is damaged: its header names an invalid file");
+      }
+    }
+    return header;
+  }
+
+  private static void copy(InputStream in, long bytes, OutputStream out) throws IOException {
+    byte[] buffer = new byte[(int) Math.min(bytes, BUFFER_BYTES)];
+    for (long left = bytes; left > 0; ) {
+      int read = in.read(buffer, 0, (int) Math.min(left, buffer.length));
+      if (read < 0) {
+        throw new EOFException("a file of the checkpoint lacks " + left + " bytes");
+      }
+      out.write(buffer, 0, read);
+      left -= read;
+    }
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
+  }
+}

@@ -1,0 +1,188 @@
+package dev.flotilla.balancer.etcd;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.control.source.EtcdSnapshotFile;
+import dev.flotilla.control.source.SourceCheckpoint;
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.mvcc.v1.ResponseHeader;
+import dev.flotilla.proto.source.v1.EtcdSnapshotHeader;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.proto.etcd.v3.SnapshotResponse;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Streams a checkpoint of the group as an {@link EtcdSnapshotFile}. Each call has a virtual thread,
+ * which reads from the node only as fast as the client takes the bytes.
+ */
+final class SnapshotCalls implements AutoCloseable {
+  /** Each call pins a checkpoint on a node, and reads all of it. */
+  static final int MAX_CALLS = 2;
+
+  /** A client that takes nothing for this long loses its call. */
+  static final Duration MAX_STALL = Duration.ofSeconds(30);
+
+  /** As in etcd. */
+  private static final int BLOB_BYTES = 32 << 10;
+
+  /** One read from the node. */
+  private static final int MEMORY_BYTES = 1 << 20;
+
+  private final EtcdStore store;
+  private final HostCluster host;
+  private final String cluster;
+  private final Semaphore turns = new Semaphore(MAX_CALLS);
+  private final Set<Transfer> running = ConcurrentHashMap.newKeySet();
+
+  SnapshotCalls(EtcdStore store, HostCluster host, String cluster) {
+    this.store = store;
+    this.host = host;
+    this.cluster = cluster;
+  }
+
+  void save(StreamObserver<SnapshotResponse> client) {
+    EtcdCall call = EtcdCall.current();
+    KvAnswer.Failed refused = call.permit().decideSnapshot();
+    if (refused != null) {
+      client.onError(EtcdErrors.ofQuery(refused));
+    } else if (host.level() < Levels.V0_3) {
+      client.onError(
+          EtcdErrors.error(
+              Status.FAILED_PRECONDITION, "a snapshot needs: flotilla upgrade finalize"));
+    } else if (!turns.tryAcquire()) {
+      client.onError(EtcdErrors.tooManyRequests());
+    } else {
+      Transfer transfer = new Transfer(call, (ServerCallStreamObserver<SnapshotResponse>) client);
+      running.add(transfer);
+      Thread.ofVirtual().name("etcd-snapshot").start(transfer::run);
+    }
+  }
+
+  /** Ends the running calls with an error, so that no client keeps a part of a file. */
+  @Override
+  public void close() {
+    running.forEach(Transfer::cancel);
+  }
+
+  private final class Transfer extends OutputStream {
+    private final EtcdCall call;
+    private final ServerCallStreamObserver<SnapshotResponse> client;
+
+    /** Released when the client takes more, or is gone. */
+    private final Semaphore changed = new Semaphore(0);
+
+    private volatile boolean cancelled;
+    private ResponseHeader header = ResponseHeader.getDefaultInstance();
+    private long remainingBytes;
+
+    Transfer(EtcdCall call, ServerCallStreamObserver<SnapshotResponse> client) {
+      this.call = call;
+      this.client = client;
+      client.setOnReadyHandler(changed::release);
+      client.setOnCancelHandler(this::cancel);
+    }
+
+    void cancel() {
+      cancelled = true;
+      changed.release();
+    }
+
+    void run() {
+      Status status = Status.OK;
+      try {
+        send();
+      } catch (IOException e) {
+        boolean refused =
+            e instanceof SourceException source
+                && source.reason() == SourceException.Reason.REFUSED;
+        status =
+            (refused ? Status.FAILED_PRECONDITION : Status.UNAVAILABLE)
+                .withDescription(EtcdErrors.PREFIX + "the snapshot failed: " + e.getMessage());
+      } catch (RuntimeException e) {
+        status = EtcdErrors.statusOf(e);
+      } finally {
+        running.remove(this);
+        turns.release();
+      }
+      if (status.isOk()) {
+        client.onCompleted();
+      } else {
+        client.onError(status.asRuntimeException());
+      }
+    }
+
+    private void send() throws IOException {
+      call.reserve(MEMORY_BYTES).join();
+      // Fails with etcd's own error while the group has no leader.
+      MvccAnswer.Read state = store.state(call.options()).join();
+      header = store.header(state);
+      try (SourceCheckpoint checkpoint = host.checkpoint()) {
+        EtcdSnapshotHeader file =
+            EtcdSnapshotHeader.newBuilder()
+                .setCluster(cluster)
+                .setGroupName(host.groupName())
+                .setLevel(host.level())
+                .setTakenMillis(System.currentTimeMillis())
+                .setCheckpoint(checkpoint.description())
+                .build();
+        remainingBytes = EtcdSnapshotFile.sizeBytes(file);
+        OutputStream blobs = new BufferedOutputStream(this, BLOB_BYTES);
+        EtcdSnapshotFile.write(file, checkpoint, blobs);
+        blobs.flush();
+      }
+    }
+
+    @Override
+    public void write(int one) throws IOException {
+      write(new byte[] {(byte) one}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      for (int sent = 0; sent < length; sent += BLOB_BYTES) {
+        awaitClient();
+        if (!call.permit().permissions().mayRead(KeyInterval.ALL)) {
+          throw EtcdErrors.permissionDenied();
+        }
+        ByteString blob =
+            ByteString.copyFrom(bytes, offset + sent, Math.min(BLOB_BYTES, length - sent));
+        remainingBytes -= blob.size();
+        client.onNext(
+            SnapshotResponse.newBuilder()
+                .setHeader(header)
+                .setRemainingBytes(remainingBytes)
+                .setBlob(blob)
+                .build());
+      }
+    }
+
+    private void awaitClient() throws IOException {
+      try {
+        changed.drainPermits();
+        while (!cancelled && !client.isReady()) {
+          if (!changed.tryAcquire(MAX_STALL.toNanos(), TimeUnit.NANOSECONDS)) {
+            throw new IOException("the client reads nothing");
+          }
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        cancelled = true;
+      }
+      if (cancelled) {
+        throw new IOException("the call has ended");
+      }
+    }
+  }
+}
