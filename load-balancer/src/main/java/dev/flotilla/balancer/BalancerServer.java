@@ -1,7 +1,5 @@
 package dev.flotilla.balancer;
 
-import dev.flotilla.control.source.GrpcClusterSource;
-import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
@@ -37,6 +35,8 @@ import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.health.BalancerHeartbeats;
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.source.ClusterSource;
+import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;

@@ -1,8 +1,5 @@
 package dev.flotilla.balancer;
 
-import dev.flotilla.control.source.ClusterSource;
-import dev.flotilla.control.source.SourceException;
-import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.etcd.HostCluster;
 import dev.flotilla.balancer.view.ClusterWatch;
@@ -12,13 +9,21 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.RawAnswer;
 import dev.flotilla.client.routing.RawRequest;
 import dev.flotilla.client.routing.Router;
+import dev.flotilla.control.source.ClusterSource;
+import dev.flotilla.control.source.SourceCheckpoint;
+import dev.flotilla.control.source.SourceException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The cluster around one etcd group, as this balancer sees it. */
-record RoutedCluster(Router router, ClusterWatch watch, int group, Optional<BalancerList> balancers, ClusterSource source)
+record RoutedCluster(
+    Router router,
+    ClusterWatch watch,
+    int group,
+    Optional<BalancerList> balancers,
+    ClusterSource source)
     implements HostCluster {
   @Override
   public int level() {

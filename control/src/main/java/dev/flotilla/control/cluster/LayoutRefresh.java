@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -21,11 +22,13 @@ import java.util.stream.Stream;
 public final class LayoutRefresh implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final long FIRST_PAUSE_NANOS = 500_000_000L;
+  private static final long SEARCH_PAUSE_NANOS = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
 
   private final Router router;
   private final List<String> seeds;
   private final Network network;
+  private final Consumer<ClusterLayout> listener;
   private final RouterEnvironment environment;
 
   // Only one question is open at a time, and only its callback uses these.
@@ -38,6 +41,19 @@ public final class LayoutRefresh implements AutoCloseable {
    */
   public LayoutRefresh(
       Router router, Collection<String> seeds, Network network, RouterEnvironment environment) {
+    this(router, seeds, network, environment, _ -> {});
+  }
+
+  /**
+   * @param listener gets each answer of a node of this cluster
+   */
+  public LayoutRefresh(
+      Router router,
+      Collection<String> seeds,
+      Network network,
+      RouterEnvironment environment,
+      Consumer<ClusterLayout> listener) {
+    this.listener = listener;
     this.router = router;
     this.seeds = List.copyOf(seeds);
     this.network = network;
@@ -64,7 +80,14 @@ public final class LayoutRefresh implements AutoCloseable {
         CompletableFuture.completedFuture(address)
             .thenCompose(node -> layoutOf(node, network, TIMEOUT))
             .thenAccept(this::learn)
-            .whenComplete((_, _) -> environment.timer().after(pauseNanos, this::ask));
+            .whenComplete((_, _) -> environment.timer().after(nextPauseNanos(), this::ask));
+  }
+
+  /** After a recovery, {@code meta} may be on none of the nodes that the router knows. */
+  private long nextPauseNanos() {
+    boolean lacksMeta =
+        router.groups().stream().anyMatch(group -> group.isMeta() && group.leader() == null);
+    return lacksMeta ? Math.min(pauseNanos, SEARCH_PAUSE_NANOS) : pauseNanos;
   }
 
   /** Asks one node; fails with a {@code DiscoveryException}. */
@@ -78,6 +101,7 @@ public final class LayoutRefresh implements AutoCloseable {
   private void learn(ClusterLayout answer) {
     if (answer.getClusterId().equals(router.layout().clusterId())) {
       teach(router, answer);
+      listener.accept(answer);
       boolean everyNodeWasAsked = asked >= seeds.size();
       if (everyNodeWasAsked || router.layout().level() >= Levels.V0_2) {
         pauseNanos = MAX_PAUSE_NANOS;

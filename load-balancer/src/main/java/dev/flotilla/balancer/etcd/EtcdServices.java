@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.client.history.TaskLoop;
@@ -10,6 +9,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.ReplyBudget;
+import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import dev.flotilla.proto.etcd.v3.WatchResponse;

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.control.source.SourceException;
-import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RawAnswer;
 import dev.flotilla.client.routing.RawRequest;
+import dev.flotilla.control.source.SourceCheckpoint;
+import dev.flotilla.control.source.SourceException;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

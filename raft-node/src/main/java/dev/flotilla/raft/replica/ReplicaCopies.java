@@ -71,6 +71,11 @@ public final class ReplicaCopies {
     return folder + "/state";
   }
 
+  /** Whether the name is that of a copy's file, and so leads nowhere else. */
+  public static boolean isFileName(String name) {
+    return FILE.matcher(name).matches();
+  }
+
   /** The last entry that a copy has. */
   public static LogPosition endOf(ReplicaCopy copy) {
     return copy.getTermEndsCount() == 0 ? copy.getState() : copy.getTermEndsList().getLast();
@@ -163,7 +168,7 @@ public final class ReplicaCopies {
    */
   public ByteString read(String folder, String file, long offset) throws IOException {
     if (!FOLDER.matcher(folder).matches()
-        || !FILE.matcher(file).matches()
+        || !isFileName(file)
         || offset < 0
         || !disk.exists(folder + "/" + file)) {
       throw new IllegalArgumentException("the node has no such copy, or no longer");

@@ -15,6 +15,7 @@ import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
+import dev.flotilla.proto.recovery.v1.RecoveryGrpc;
 import dev.flotilla.proto.restore.v1.RestoreGrpc;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CutsGrpc;
@@ -64,6 +65,12 @@ final class MethodAccess implements ServerInterceptor {
           row(RestoreGrpc.getFoundMethod(), BALANCER, ADMIN),
           row(RestoreGrpc.getDiscardMethod(), BALANCER, ADMIN),
           row(RestoreGrpc.getListSeedsMethod(), BALANCER, ADMIN),
+          row(RecoveryGrpc.getInspectMethod(), BALANCER, ADMIN),
+          row(RecoveryGrpc.getReadSlotsMethod(), BALANCER, ADMIN),
+          row(RecoveryGrpc.getCopyReplicaMethod(), BALANCER, ADMIN),
+          row(RecoveryGrpc.getReadCopyMethod(), BALANCER, ADMIN),
+          row(RecoveryGrpc.getDropCopyMethod(), BALANCER, ADMIN),
+          row(RecoveryGrpc.getStopReplicaMethod(), BALANCER, ADMIN),
           row(CutsGrpc.getHoldMethod(), NODE),
           row(CutsGrpc.getReleaseMethod(), NODE),
           row(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
@@ -90,6 +97,10 @@ final class MethodAccess implements ServerInterceptor {
           RestoreGrpc.getSealMethod().getFullMethodName(),
           RestoreGrpc.getFoundMethod().getFullMethodName(),
           RestoreGrpc.getDiscardMethod().getFullMethodName(),
+          RecoveryGrpc.getCopyReplicaMethod().getFullMethodName(),
+          RecoveryGrpc.getReadCopyMethod().getFullMethodName(),
+          RecoveryGrpc.getDropCopyMethod().getFullMethodName(),
+          RecoveryGrpc.getStopReplicaMethod().getFullMethodName(),
           AdminGrpc.getRaiseFormatMethod().getFullMethodName(),
           AdminGrpc.getTransferLeadershipMethod().getFullMethodName(),
           AdminGrpc.getChangeMembersMethod().getFullMethodName());

@@ -43,6 +43,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
       message.getLevelBuilder().setLevel(state.level()).setMovesAllowed(state.movesAllowed());
     }
     for (NodeSpec node : state.nodes().values()) {
+      boolean removed = node.getState() == NodeState.NODE_STATE_REMOVED;
       message
           .addNodesBuilder()
           .setId(node.getId())
@@ -50,7 +51,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
           .setAddress(node.getAddress())
           .setHttpAddress(node.getHttpAddress())
           .setZone(node.getZone())
-          .setRemoved(node.getState() == NodeState.NODE_STATE_REMOVED);
+          .setRemoved(removed)
+          .setRemovedIncarnation(removed ? node.getIncarnation() : 0);
     }
     return of(file, message.build());
   }

@@ -1,11 +1,9 @@
 package dev.flotilla.server.layout;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.control.v1.MovePhase;
-import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFiles;
@@ -46,13 +44,7 @@ public final class LayoutFile {
           || content.getInt() != DiskFiles.crc32c(content.duplicate())) {
         throw new IOException("it fails its checksum");
       }
-      RangeResponse keys = RangeResponse.parseFrom(content);
-      SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
-      for (KeyValue key : keys.getKvsList()) {
-        entries.put(
-            key.getKey().toStringUtf8(), new MetaCopy.Entry(key.getValue(), key.getModRevision()));
-      }
-      return ClusterState.of(new MetaCopy(keys.getHeader().getRevision(), entries));
+      return ClusterState.of(MetaCopy.of(RangeResponse.parseFrom(content)));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException e) {
@@ -81,15 +73,7 @@ public final class LayoutFile {
 
   /** Durable on return; a crash leaves the old file or the new one. */
   static void write(Disk disk, ClusterState state) throws IOException {
-    RangeResponse.Builder keys = RangeResponse.newBuilder();
-    keys.getHeaderBuilder().setRevision(state.revision());
-    entriesOf(state)
-        .forEach((key, entry) ->
-            keys.addKvsBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(entry.value())
-                .setModRevision(entry.revision()));
-    byte[] body = keys.build().toByteArray();
+    byte[] body = new MetaCopy(state.revision(), entriesOf(state)).toProto().toByteArray();
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.length);
     content.putInt(DiskFiles.crc32c(ByteBuffer.wrap(body))).put(body);
     DiskFiles.writeAtomically(disk, NAME, content.flip());

@@ -33,6 +33,7 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.RaftNode;
+import dev.flotilla.raft.transport.GrpcTransport;
 import dev.flotilla.server.backup.NodeBackups;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
@@ -70,6 +71,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final HostedGroups groups;
   private final LayoutFollower known;
   private final Network network;
+  private final GrpcTransport transport;
   private final UnaryOperator<GroupCalls> faults;
   private final MoveListener moves;
   private final PlacementListener steps;
@@ -101,6 +103,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       HostedGroups groups,
       LayoutFollower known,
       Network network,
+      GrpcTransport transport,
       UnaryOperator<GroupCalls> faults,
       MoveListener moves,
       PlacementListener steps) {
@@ -112,6 +115,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     this.groups = groups;
     this.known = known;
     this.network = network;
+    this.transport = transport;
     ThreadTimer timer = resources.add(new ThreadTimer("meta-timer"));
     environment = new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     GrpcConnections connections =
@@ -143,7 +147,18 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
                       folder.follow(state.level());
                       serial.execute(() -> update(state));
                     }))));
-    resources.add(new LayoutRefresh(router, file.grpcAddresses().values(), network, environment));
+    RemovalCheck removal = new RemovalCheck(file.clusterId(), self.id(), folder.incarnation());
+    resources.add(
+        new LayoutRefresh(
+            router,
+            file.grpcAddresses().values(),
+            network,
+            environment,
+            answer -> {
+              if (removal.isRemovedIn(answer)) {
+                dismissed.complete(Registration.removal(self.name()));
+              }
+            }));
   }
 
   /** Its queue is short: each task completes a call or a timer that the thread itself started. */
@@ -206,6 +221,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   }
 
   private void connect(ClusterState state) {
+    transport.refuse(RemovalCheck.removedIn(state));
     if (!state.addresses().equals(addresses)) {
       addresses = state.addresses();
       node.setRegisteredAddresses(addresses);

@@ -24,6 +24,7 @@ import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.backup.NodeBackups;
+import dev.flotilla.server.backup.RecoveryService;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.config.Tuning;
@@ -36,7 +37,9 @@ import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -61,6 +64,7 @@ public final class NodeInstance {
   private final RestoreService restore;
   private final NodeHealthSource health;
   private final NodeBackups backups;
+  private final RecoveryService recovery;
   private final NodeServer server;
   private final NodeHttp http;
   private final LayoutFollower layout;
@@ -101,6 +105,8 @@ public final class NodeInstance {
       Optional<ClusterState> stored = LayoutFile.read(self.directory());
       stored.ifPresent(state -> requireNotRemoved(state, self, folder));
       layout = cleanup.add(new LayoutFollower(config, self.name(), disk, stored));
+      stored.ifPresent(state -> transport.refuse(RemovalCheck.removedIn(state)));
+      CompletableFuture<Boolean> removedLater = askWhetherRemoved(folder, network);
       StateMachines stateMachines = new StateMachines(self.id(), config.tuning(), shared, disk);
       HostedGroups groups = new HostedGroups(config, self, folder.incarnation(), stateMachines);
       List<ReplicaSpec> replicas = groups.atStart(layout);
@@ -125,6 +131,7 @@ public final class NodeInstance {
       health = cleanup.add(new NodeHealthSource(self, layout, node.metrics(), network));
       long reserveBytes = config.tuning().limits().diskReserveBytes();
       backups = cleanup.add(new NodeBackups(node.handler(), env, reserveBytes, layout::state));
+      recovery = cleanup.add(new RecoveryService(node, disk, layout::state));
       server =
           cleanup.add(
               NodeServer.start(
@@ -138,6 +145,7 @@ public final class NodeInstance {
                   health,
                   backups.source(),
                   backups.cuts(),
+                  recovery,
                   restore));
       SecurityMeters security = new SecurityMeters(config, credentials);
       MoveMeters moves = new MoveMeters();
@@ -182,9 +190,11 @@ public final class NodeInstance {
                   groups,
                   layout,
                   network,
+                  transport,
                   faults == null ? UnaryOperator.identity() : faults.moves()::wrap,
                   moves,
                   steps));
+      var _ = removedLater.thenRun(() -> dismissed().complete(Registration.removal(self.name())));
       control.serve(backups);
       connected.complete(control);
       node.events().follow(new AuditLog(self.name()).andThen(control));
@@ -234,12 +244,30 @@ public final class NodeInstance {
     NodeSpec record =
         FileLayout.spec(self).toBuilder().setIncarnation(folder.incarnation()).build();
     if (Registration.isRemoved(state, record)) {
-      throw new ServerException(
-          Reason.CONFIGURATION,
-          Registration.removal(record).message(),
-          "Its groups have moved to other nodes. With an empty folder in place of %s it joins as a new node."
-              .formatted(self.directory()));
+      throw removed(self);
     }
+  }
+
+  private static ServerException removed(ClusterConfig.Node self) {
+    return new ServerException(
+        Reason.CONFIGURATION,
+        Registration.removal(self.name()).message(),
+        "Its groups have moved to other nodes. With an empty folder in place of %s it joins as a new node."
+            .formatted(self.directory()));
+  }
+
+  /** Before any replica runs: see {@link RemovalCheck}. Completes if a slow node says so later. */
+  private CompletableFuture<Boolean> askWhetherRemoved(NodeFolder folder, Network network) {
+    ClusterConfig known = layout.current().config();
+    Map<Integer, String> others = new TreeMap<>(known.grpcAddresses());
+    others.remove(self.id());
+    CompletableFuture<Boolean> removed =
+        new RemovalCheck(known.clusterId(), self.id(), folder.incarnation())
+            .ask(layout.state().isEmpty() ? List.of() : others.values(), network);
+    if (removed.isDone()) {
+      throw removed(self);
+    }
+    return removed;
   }
 
   private static NodeOptions options(ClusterConfig config, ClusterConfig.Node self, int replicas) {
@@ -274,6 +302,7 @@ public final class NodeInstance {
     node.shutdown(timeoutMillis);
     server.close();
     backups.close();
+    recovery.close();
     if (credentials != null) {
       credentials.close();
     }

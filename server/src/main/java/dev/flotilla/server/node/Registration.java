@@ -59,8 +59,8 @@ final class Registration {
         && known.getIncarnation() == self.getIncarnation();
   }
 
-  static Dismissal removal(NodeSpec self) {
-    return new Dismissal(true, self.getName() + " was removed from the cluster.");
+  static Dismissal removal(String node) {
+    return new Dismissal(true, node + " was removed from the cluster.");
   }
 
   void update(ClusterState state) {
@@ -69,7 +69,7 @@ final class Registration {
     }
     stored = state.nodes().get(self.getId());
     if (isRemoved(state, self)) {
-      dismissed.complete(removal(self));
+      dismissed.complete(removal(self.getName()));
     } else if (!running) {
       attempt();
     }

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.etcd.Admission;
 import dev.flotilla.balancer.etcd.MethodLevels;
@@ -10,6 +9,7 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
+import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;

@@ -1,0 +1,95 @@
+package dev.flotilla.backup.recover;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.ReplayedGroups;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.mvcc.MvccRestore;
+import dev.flotilla.proto.archive.v1.CutPosition;
+import dev.flotilla.proto.archive.v1.GroupBackup;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.recovery.v1.LogPosition;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** All that an archive has of the groups of a cluster. */
+public record ArchivedLog(Archive archive, RestorePoint end) {
+  private static final String DOWNLOAD = "download";
+
+  /** Refuses the archive of another cluster, or of another generation of this one. */
+  void requireOf(String cluster, ClusterState state, Workspace workspace) throws IOException {
+    String location = archive.store().location();
+    if (!end.backup().getCluster().equals(cluster)) {
+      throw new RecoveryRefused(
+          "%s has backups of the cluster %s, not of %s."
+              .formatted(location, end.backup().getCluster(), cluster),
+          "");
+    }
+    for (GroupBackup meta : end.groups()) {
+      if (meta.getName().equals(GroupView.META) && !isOfGeneration(meta, state, workspace)) {
+        throw new RecoveryRefused(
+            "A restore lies between this cluster and the newest backups in %s.".formatted(location),
+            "Name this cluster's backups with --generation, or leave out --archive.");
+      }
+    }
+  }
+
+  private boolean isOfGeneration(GroupBackup meta, ClusterState state, Workspace workspace)
+      throws IOException {
+    archive.fetchCheckpoint(end, meta, workspace.disk(), DOWNLOAD, ProgressMeter.silent());
+    try (Replay replay = new Replay(workspace, meta.getGroup(), meta.getName(), meta.getKind())) {
+      if (meta.getFilesCount() > 0) {
+        replay.install(DOWNLOAD);
+      }
+      return MvccRestore.valueOf(replay.engine(), StateKeys.GENERATION)
+          .equals(
+              Optional.ofNullable(state.copy().entries().get(StateKeys.GENERATION))
+                  .map(entry -> entry.value()));
+    }
+  }
+
+  /** Empty if the group is younger than the newest backup. */
+  Optional<LogSource> of(int group) {
+    return end.groups().stream()
+        .filter(backup -> backup.getGroup() == group)
+        .findFirst()
+        .map(backup -> new OfGroup(this, backup));
+  }
+
+  private record OfGroup(ArchivedLog log, GroupBackup backup) implements LogSource {
+    @Override
+    public String description() {
+      return "the archive in " + log.archive.store().location();
+    }
+
+    @Override
+    public LogPosition committed() {
+      return end();
+    }
+
+    @Override
+    public LogPosition end() {
+      CutPosition last = log.end.position(backup.getGroup()).orElseThrow();
+      return LogPosition.newBuilder().setTerm(last.getTerm()).setIndex(last.getIndex()).build();
+    }
+
+    @Override
+    public long termAt(long index) {
+      return 0;
+    }
+
+    @Override
+    public Replay replay(GroupSpec group, Workspace workspace, ProgressMeter progress)
+        throws IOException {
+      return ReplayedGroups.of(log.archive, log.end, List.of(backup), workspace, progress)
+          .all()
+          .getFirst();
+    }
+  }
+}

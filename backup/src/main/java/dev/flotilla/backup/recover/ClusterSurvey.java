@@ -1,0 +1,187 @@
+package dev.flotilla.backup.recover;
+
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.recovery.v1.Inspection;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What is left of a cluster.
+ *
+ * @param state the newest that a node has seen, or that {@code meta} has
+ * @param inspections of the nodes that answer
+ * @param lost the nodes that the operator has given up, now or earlier
+ */
+record ClusterSurvey(
+    ClusterState state,
+    SortedMap<Integer, String> addresses,
+    NodeReports reports,
+    SortedMap<Integer, Inspection> inspections,
+    SortedSet<Integer> lost) {
+
+  /** Each round finds the nodes that those of the round before know. */
+  private static final int MAX_ROUNDS = 4;
+
+  /** Asks all nodes, and refuses if one of the lost ones answers. */
+  static ClusterSurvey take(RecoveryPorts ports, List<String> lostNames) throws IOException {
+    SortedMap<Integer, String> addresses = new TreeMap<>();
+    SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
+    SortedMap<Integer, Inspection> inspections = new TreeMap<>();
+    SortedMap<Integer, String> next = new TreeMap<>(ports.addresses());
+    Optional<ClusterState> state = Optional.empty();
+    for (int round = 0; round < MAX_ROUNDS && !next.isEmpty(); round++) {
+      addresses.putAll(next);
+      for (Map.Entry<Integer, NodeStatus> answer : ports.statuses(next).entrySet()) {
+        requireRelease(answer.getValue());
+        statuses.put(answer.getKey(), answer.getValue());
+        inspections.put(answer.getKey(), ports.inspect(next.getOrDefault(answer.getKey(), "")));
+      }
+      state = newestIn(inspections.values());
+      next = new TreeMap<>();
+      for (NodeSpec node : state.map(it -> it.nodes().values()).orElse(List.of())) {
+        if (!addresses.containsKey(node.getId())
+            && (!isRemoved(node) || lostNames.contains(node.getName()))) {
+          next.put(node.getId(), node.getAddress());
+        }
+      }
+    }
+    ClusterState known = state.orElseThrow(() -> nothingLeft(statuses.isEmpty()));
+    if (known.level() < Levels.V0_2) {
+      throw new RecoveryRefused(
+          "The cluster is still at the level of release 0.1, which cannot be recovered.",
+          "Keep the remaining disks as they are.");
+    }
+    ClusterSurvey survey =
+        new ClusterSurvey(
+            known, addresses, new NodeReports(statuses), inspections, new TreeSet<>());
+    lostNames.forEach(name -> survey.lost.add(survey.node(name).getId()));
+    known.nodes().values().stream()
+        .filter(node -> isRemoved(node) && !survey.hasReturned(node))
+        .forEach(node -> survey.lost.add(node.getId()));
+    survey.requireLostNodesOff();
+    return survey;
+  }
+
+  private static void requireRelease(NodeStatus node) {
+    if (node.getNewestLevel() < Levels.V0_3) {
+      throw new RecoveryRefused(
+          node.getName() + " runs a release before 0.3, which cannot take part in a recovery.",
+          "Restart it with this release, and repeat the command.");
+    }
+  }
+
+  private static Optional<ClusterState> newestIn(Collection<Inspection> inspections) {
+    return inspections.stream()
+        .map(Inspection::getLayout)
+        .max(Comparator.comparingLong(layout -> layout.getHeader().getRevision()))
+        .flatMap(layout -> ClusterState.of(MetaCopy.of(layout)));
+  }
+
+  private static RecoveryRefused nothingLeft(boolean silent) {
+    return new RecoveryRefused(
+        silent
+            ? "No node of the cluster answers."
+            : "No node that answers has data of the cluster.",
+        "Start the nodes that are left. If none is, see flotilla restore.");
+  }
+
+  static boolean isRemoved(NodeSpec node) {
+    return node.getState() == NodeState.NODE_STATE_REMOVED;
+  }
+
+  /** With an empty folder. It registers itself as soon as {@code meta} serves. */
+  private boolean hasReturned(NodeSpec removed) {
+    return reports
+        .of(removed.getId())
+        .filter(status -> status.getIncarnation() != removed.getIncarnation())
+        .isPresent();
+  }
+
+  private void requireLostNodesOff() {
+    List<Integer> running = lost.stream().filter(reports::answers).toList();
+    if (!running.isEmpty()) {
+      throw new RecoveryRefused(
+          "%s %s, so %s not lost."
+              .formatted(
+                  names(running),
+                  running.size() == 1 ? "answers" : "answer",
+                  running.size() == 1 ? "it is" : "they are"),
+          "Stop a node for good before you give it up. Leave out of --lost one that runs on an"
+              + " empty disk.");
+    }
+  }
+
+  ClusterSurvey with(ClusterState newer) {
+    return new ClusterSurvey(newer, addresses, reports, inspections, lost);
+  }
+
+  /** A removed node is found too, unless another one has its name by now. */
+  NodeSpec node(String name) {
+    return state
+        .nodeNamed(name)
+        .or(() -> state.nodes().values().stream().filter(it -> it.getName().equals(name)).findAny())
+        .orElseThrow(() ->
+            new RecoveryRefused("The cluster has no node " + name + ".", "See flotilla status."));
+  }
+
+  GroupSpec group(String name) {
+    return state
+        .groupNamed(name)
+        .orElseThrow(() ->
+            new RecoveryRefused("The cluster has no group " + name + ".", "See flotilla status."));
+  }
+
+  String groupName(int group) {
+    GroupSpec spec = state.specs().get(group);
+    return spec == null ? "group " + group : spec.getName();
+  }
+
+  String address(int node) {
+    return addresses.getOrDefault(node, "");
+  }
+
+  /** The group's replicas on the nodes that answer, by node. */
+  SortedMap<Integer, ReplicaStatus> replicas(int group) {
+    SortedMap<Integer, ReplicaStatus> replicas = new TreeMap<>();
+    reports
+        .nodes()
+        .forEach((node, status) ->
+            status.getReplicasList().stream()
+                .filter(replica -> replica.getGroup() == group)
+                .forEach(replica -> replicas.put(node, replica)));
+    return replicas;
+  }
+
+  String name(int node) {
+    NodeSpec spec = state.nodes().get(node);
+    return spec == null ? "node " + node : spec.getName();
+  }
+
+  String names(Collection<Integer> nodes) {
+    return and(nodes.stream().map(this::name).toList());
+  }
+
+  /** As in {@code n1, n2 and n3}. */
+  static String and(List<String> words) {
+    List<String> first = new ArrayList<>(words);
+    String last = first.isEmpty() ? "" : first.removeLast();
+    return first.isEmpty() ? last : String.join(", ", first) + " and " + last;
+  }
+}

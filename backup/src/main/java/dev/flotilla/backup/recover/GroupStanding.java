@@ -1,0 +1,126 @@
+package dev.flotilla.backup.recover;
+
+import dev.flotilla.proto.admin.v1.MemberStatus;
+import dev.flotilla.proto.admin.v1.MembershipStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Members;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a group can still elect a leader, by the newest membership that is known of it.
+ *
+ * @param voters of both halves of a joint membership
+ * @param size how many voters it has, or is about to have
+ * @param leader a node that leads it now
+ * @param hasQuorum whether enough voters answer, with the replicas that the group has registered
+ * @param unexplained the voters that neither answer nor are given up
+ */
+record GroupStanding(
+    String name,
+    List<Integer> voters,
+    int size,
+    Optional<Integer> leader,
+    boolean hasQuorum,
+    List<Integer> unexplained) {
+
+  static GroupStanding of(ClusterSurvey survey, int group) {
+    SortedMap<Integer, ReplicaStatus> replicas = survey.replicas(group);
+    List<MemberStatus> voters =
+        members(survey, group).stream().filter(MemberStatus::getVoter).toList();
+    Predicate<MemberStatus> votes = voter -> votes(voter, replicas.get(voter.getNode()));
+    Predicate<MemberStatus> hasLog =
+        voter ->
+            replicas
+                    .getOrDefault(voter.getNode(), ReplicaStatus.getDefaultInstance())
+                    .getLastIndex()
+                > 0;
+    Optional<Integer> leader =
+        replicas.entrySet().stream()
+            .filter(replica -> replica.getValue().getRole() == Role.ROLE_LEADER)
+            .max(Comparator.comparingLong(replica -> replica.getValue().getTerm()))
+            .map(Map.Entry::getKey);
+    boolean isFirstElection =
+        replicas.values().stream()
+            .flatMap(replica -> replica.getMembersList().stream())
+            .allMatch(member -> member.getIncarnation() == 0);
+    boolean hasQuorum =
+        isFirstElection
+            ? !voters.isEmpty() && voters.stream().allMatch(votes)
+            : isMajority(voters, MemberStatus::getLeaving, hasLog.and(votes))
+                && isMajority(voters, MemberStatus::getArriving, hasLog.and(votes));
+    List<Integer> nodes = voters.stream().map(MemberStatus::getNode).toList();
+    return new GroupStanding(
+        survey.groupName(group),
+        nodes,
+        (int) voters.stream().filter(voter -> !voter.getLeaving()).count(),
+        leader,
+        hasQuorum || leader.isPresent(),
+        nodes.stream()
+            .filter(node -> !survey.reports().answers(node) && !survey.lost().contains(node))
+            .toList());
+  }
+
+  private static List<MemberStatus> members(ClusterSurvey survey, int group) {
+    Members recorded =
+        survey.state().groups().getOrDefault(group, GroupLayout.getDefaultInstance()).getMembers();
+    Comparator<ReplicaStatus> byAge =
+        Comparator.comparingLong(ReplicaStatus::getMembershipTerm)
+            .thenComparingLong(ReplicaStatus::getMembershipIndex);
+    ReplicaStatus.Builder inMeta =
+        ReplicaStatus.newBuilder()
+            .setMembershipTerm(recorded.getTerm())
+            .setMembershipIndex(recorded.getIndex());
+    recorded
+        .getMembersList()
+        .forEach(it -> inMeta.addMembersBuilder().setNode(it.getNode()).setVoter(it.getVoter()));
+    return survey.replicas(group).values().stream()
+        .filter(replica -> replica.getMembersCount() > 0)
+        .max(byAge)
+        .filter(replica -> byAge.compare(replica, inMeta.build()) >= 0)
+        .orElse(inMeta.build())
+        .getMembersList();
+  }
+
+  /** A node on an empty disk answers, but has forgotten what it acknowledged (H50). */
+  private static boolean votes(MemberStatus voter, @Nullable ReplicaStatus replica) {
+    return replica != null
+        && replica.getRole() != Role.ROLE_FAILED
+        && replica.getMembershipStatus() == MembershipStatus.MEMBERSHIP_STATUS_MEMBER
+        && (voter.getIncarnation() == 0 || voter.getIncarnation() == replica.getIncarnation());
+  }
+
+  private static boolean isMajority(
+      List<MemberStatus> voters, Predicate<MemberStatus> outside, Predicate<MemberStatus> votes) {
+    List<MemberStatus> half = voters.stream().filter(outside.negate()).toList();
+    return half.stream().filter(votes).count() > half.size() / 2;
+  }
+
+  /** Refuses unless the majority is lost for good. */
+  void requireLost(ClusterSurvey survey) {
+    if (leader.isPresent()) {
+      throw new RecoveryRefused(
+          "%s has a leader, %s, so it has not lost its majority."
+              .formatted(name, survey.name(leader.get())),
+          "To replace a lost node, see flotilla nodes remove.");
+    }
+    if (hasQuorum) {
+      throw new RecoveryRefused(
+          "A majority of " + name + " answers, and has not elected a leader yet.",
+          "See flotilla status.");
+    }
+    if (!unexplained.isEmpty()) {
+      throw new RecoveryRefused(
+          "%s of %s %s not answer, and may have writes that no other node has."
+              .formatted(survey.names(unexplained), name, unexplained.size() == 1 ? "does" : "do"),
+          "Start every node that can be started. Name those that are gone for good with --lost.");
+    }
+  }
+}

@@ -1,0 +1,178 @@
+package dev.flotilla.backup.recover;
+
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.kv.KvCopy;
+import dev.flotilla.kv.KvRestore;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.slot.Slots;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a group of the kind {@code kv}: the slots that {@code meta} gives it, because its
+ * own log may have missed a move. Slots that its log lacks come from the source of a committed
+ * move, which deletes them only after the target has served them.
+ */
+final class KvFirstState implements FirstState {
+  private static final int MAX_RANGES_NAMED = 100;
+
+  private final ClusterState state;
+  private final GroupSpec group;
+  private final ProgressMeter progress;
+  private final @Nullable Replay own;
+  private final @Nullable KvCopy[] sources = new @Nullable KvCopy[Slots.COUNT];
+  private final List<KvCopy> copies = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
+
+  /** The slots without a source so far. */
+  private final BitSet missing = new BitSet();
+
+  private KvFirstState(
+      ClusterState state, GroupSpec group, @Nullable Replay own, ProgressMeter progress) {
+    this.state = state;
+    this.group = group;
+    this.own = own;
+    this.progress = progress;
+    state.slots().ranges(group.getId()).forEach(range -> missing.set(range.from(), range.to()));
+  }
+
+  /**
+   * @param own the group's newest log; null if none is left
+   * @throws RecoveryRefused if slots are gone, and the operator has not accepted that
+   */
+  static KvFirstState of(
+      ClusterSurvey survey,
+      GroupSpec group,
+      @Nullable Replay own,
+      Remains remains,
+      boolean acceptEmpty,
+      ProgressMeter progress)
+      throws IOException {
+    KvFirstState first = new KvFirstState(survey.state(), group, own, progress);
+    if (own != null) {
+      KvCopy copy = new KvCopy(own.engine());
+      first.take(copy, copy.complete());
+    }
+    for (Move move : survey.state().moves().values()) {
+      if (move.getTarget() == group.getId() && move.getPhase() == MovePhase.MOVE_PHASE_COMMITTED) {
+        first.borrow(move, remains);
+      }
+    }
+    first.accept(acceptEmpty);
+    return first;
+  }
+
+  /** Returns how many of the missing slots the copy supplies. */
+  private int take(KvCopy copy, BitSet offered) {
+    offered.and(missing);
+    offered.stream().forEach(slot -> sources[slot] = copy);
+    missing.andNot(offered);
+    copies.add(copy);
+    return offered.cardinality();
+  }
+
+  /** A source that was recovered itself has dropped the slots, but its kept copies have them. */
+  private void borrow(Move move, Remains remains) throws IOException {
+    GroupSpec source = state.specs().get(move.getSource());
+    BitSet wanted = new BitSet();
+    move.getSlotsList().stream().filter(missing::get).forEach(wanted::set);
+    if (source == null || wanted.isEmpty()) {
+      return;
+    }
+    for (LogSource log : remains.logs(source.getId())) {
+      KvCopy copy = new KvCopy(remains.replay(source, log).engine());
+      BitSet offered = copy.complete();
+      offered.and(wanted);
+      if (!offered.isEmpty()) {
+        notes.add(
+            "%s that were moving to %s come from %s, %s."
+                .formatted(
+                    count(take(copy, offered)),
+                    group.getName(),
+                    source.getName(),
+                    log.description()));
+        return;
+      }
+    }
+  }
+
+  private void accept(boolean acceptEmpty) {
+    if (missing.isEmpty()) {
+      return;
+    }
+    String gone =
+        "No copy is left of %s of %s: %s."
+            .formatted(count(missing.cardinality()), group.getName(), rangesOf(missing));
+    if (!acceptEmpty) {
+      throw new RecoveryRefused(
+          gone, "Name a backup with --archive, or let them start empty with --accept-empty-slots.");
+    }
+    notes.add(gone + " Their keys are lost, and they start empty.");
+  }
+
+  static String count(int slots) {
+    return slots == 1 ? "1 slot" : slots + " slots";
+  }
+
+  /** As in {@code 3, 7-9}. */
+  private static String rangesOf(BitSet slots) {
+    List<String> ranges = new ArrayList<>();
+    for (int from = slots.nextSetBit(0); from >= 0; ) {
+      int to = slots.nextClearBit(from);
+      ranges.add(to - from == 1 ? Integer.toString(from) : from + "-" + (to - 1));
+      from = slots.nextSetBit(to);
+    }
+    int more = ranges.size() - MAX_RANGES_NAMED;
+    return more <= 0
+        ? String.join(", ", ranges)
+        : String.join(", ", ranges.subList(0, MAX_RANGES_NAMED)) + " and " + more + " more ranges";
+  }
+
+  @Override
+  public List<String> notes() {
+    return notes;
+  }
+
+  @Override
+  public long highestNumber() {
+    return copies.stream().mapToLong(KvCopy::highestNumber).max().orElse(0);
+  }
+
+  @Override
+  public KvEngine build(AppliedPosition origin, List<Integer> founders, KvEngine empty) {
+    KvSettings settings =
+        copies.stream()
+            .filter(copy -> copy.epoch() > 0)
+            .map(KvCopy::settings)
+            .findFirst()
+            .orElseGet(() -> KvSettings.of(state.settings()));
+    // The id of a move is a revision of meta. So all steps of earlier moves are now past.
+    KvRestore restore =
+        new KvRestore(
+            origin,
+            state.slots().epochOf(group.getId()),
+            settings,
+            state.slots().ranges(group.getId()),
+            0,
+            state.revision());
+    if (own != null && restore.canReuse(copies.getFirst())) {
+      restore.reuse(own.engine());
+      return own.engine();
+    }
+    progress.begin("building " + group.getName(), own == null ? 0 : copies.getFirst().keyBytes());
+    restore.build(empty, slot -> Optional.ofNullable(sources[slot]), progress::advance);
+    progress.end();
+    return empty;
+  }
+}

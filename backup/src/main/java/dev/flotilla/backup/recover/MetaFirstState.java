@@ -1,0 +1,225 @@
+package dev.flotilla.backup.recover;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.backup.BackupRecords;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.mvcc.MvccRestore;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.kv.v1.SlotReport;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.QueryResult;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangePages;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of {@code meta}: its newest log, with the newest layout that a node or that log has,
+ * and with the table corrected from the groups.
+ */
+final class MetaFirstState implements FirstState {
+  private static final ByteString LAYOUT = ByteString.copyFromUtf8(StateKeys.PREFIX);
+
+  private final ClusterSurvey survey;
+  private final GroupSpec meta;
+  private final @Nullable Replay own;
+  private final List<SlotClaims> claims;
+  private final ClusterState layout;
+
+  private MetaFirstState(
+      ClusterSurvey survey, GroupSpec meta, @Nullable Replay own, List<SlotClaims> claims)
+      throws IOException {
+    this.survey = survey;
+    this.meta = meta;
+    this.own = own;
+    this.claims = claims;
+    this.layout =
+        (own == null ? Optional.<ClusterState>empty() : layoutOf(own))
+            .filter(logged -> continues(logged, survey.state()))
+            .orElse(survey.state());
+  }
+
+  /**
+   * @param own its newest log; null if none is left
+   */
+  static MetaFirstState of(
+      RecoveryPorts ports,
+      ClusterSurvey survey,
+      GroupSpec meta,
+      @Nullable Replay own,
+      Remains remains,
+      boolean acceptOpen)
+      throws IOException {
+    if (own == null && !acceptOpen) {
+      throw new RecoveryRefused(
+          "No copy is left of meta. The nodes know the layout, but not the users and roles.",
+          "Name a backup with --archive. With --open, everybody may do everything until you run"
+              + " flotilla access enable.");
+    }
+    return new MetaFirstState(survey, meta, own, claims(ports, survey, remains));
+  }
+
+  /** The groups that can have slots. */
+  static List<GroupSpec> shardedGroups(ClusterState state) {
+    return state.specs().values().stream()
+        .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV)
+        .filter(spec ->
+            spec.getState() == GroupState.GROUP_STATE_ACTIVE
+                || spec.getState() == GroupState.GROUP_STATE_DRAINING)
+        .toList();
+  }
+
+  /** A group that is only down would come back with other slots than it is given here. */
+  private static List<SlotClaims> claims(RecoveryPorts ports, ClusterSurvey survey, Remains remains)
+      throws IOException {
+    List<SlotClaims> claims = new ArrayList<>();
+    List<GroupSpec> lost = new ArrayList<>();
+    for (GroupSpec group : shardedGroups(survey.state())) {
+      GroupStanding standing = GroupStanding.of(survey, group.getId());
+      if (standing.leader().isPresent()) {
+        SlotReport report = ports.slots(survey.address(standing.leader().get()), group.getId());
+        claims.add(SlotClaims.of(group.getId(), true, report));
+      } else {
+        standing.requireLost(survey);
+        lost.add(group);
+      }
+    }
+    for (GroupSpec group : lost) {
+      // A single lost group has whatever the others do not have, so it need not be read.
+      List<LogSource> logs = lost.size() == 1 ? List.of() : remains.logs(group.getId());
+      SlotReport report =
+          logs.isEmpty()
+              ? SlotReport.getDefaultInstance()
+              : ((KvStateMachine) remains.replay(group, logs.getFirst()).machine()).slotReport();
+      claims.add(SlotClaims.of(group.getId(), false, report));
+    }
+    return claims;
+  }
+
+  private static Optional<ClusterState> layoutOf(Replay meta)
+      throws InvalidProtocolBufferException {
+    RangePages pages =
+        new RangePages(
+            RangeRequest.newBuilder()
+                .setKey(LAYOUT)
+                .setRangeEnd(KeyInterval.afterPrefix(LAYOUT))
+                .build());
+    long revision = 0;
+    for (Optional<RangeRequest> next = Optional.of(pages.first()); next.isPresent(); ) {
+      byte[] query = Query.newBuilder().setRange(next.get()).build().toByteArray();
+      QueryResult page = QueryResult.parseFrom(meta.machine().query(query, 0));
+      revision = page.getRevision();
+      next = pages.add(page.getRange());
+    }
+    return ClusterState.of(new MetaCopy(revision, MetaCopy.of(pages.response()).entries()));
+  }
+
+  /** The end of a deposed leader's log may have a higher revision, and still be another history. */
+  private static boolean continues(ClusterState logged, ClusterState seen) {
+    return logged.revision() > seen.revision()
+        && seen.copy().entries().entrySet().stream()
+            .filter(entry ->
+                entry.getKey().startsWith(StateKeys.SPECS)
+                    || entry.getKey().startsWith(StateKeys.NODES))
+            .allMatch(entry ->
+                logged.revisionOf(entry.getKey()) > seen.revision()
+                    || entry.getValue().equals(logged.copy().entries().get(entry.getKey())));
+  }
+
+  @Override
+  public List<String> notes() {
+    List<String> notes = new ArrayList<>();
+    notes.add(
+        own == null
+            ? "Its users, roles and tokens are lost, so everybody may do everything."
+            : "Users, roles and tokens are as they were then, so check those revoked later.");
+    TableCorrection.Result corrected = corrected(survey.state().table().getEpoch() + 1);
+    if (!corrected.reassigned().isEmpty()) {
+      notes.add(
+          "The table had missed that %s moved, and is corrected from the groups."
+              .formatted(KvFirstState.count(corrected.reassigned().cardinality())));
+    }
+    return notes;
+  }
+
+  /** The decisions at the end of the log may not be committed, so the nodes' state counts. */
+  private TableCorrection.Result corrected(long epoch) {
+    return TableCorrection.of(survey.state(), claims, epoch);
+  }
+
+  @Override
+  public long highestNumber() {
+    long highest = Math.max(layout.revision(), layout.table().getEpoch());
+    for (SlotClaims group : claims) {
+      highest = Math.max(highest, group.report().getEpoch());
+      highest = Math.max(highest, Math.max(group.outgoing().getId(), group.incoming().getId()));
+    }
+    return own == null ? highest : Math.max(highest, MvccRestore.highestNumber(own.engine()));
+  }
+
+  /** Every key is written at the floor, so no change that was decided on an older state passes. */
+  @Override
+  public KvEngine build(AppliedPosition origin, List<Integer> founders, KvEngine empty)
+      throws IOException {
+    ClusterState corrected = MetaChanges.correct(layout, corrected(origin.index())).result();
+    StateChange change = MetaChanges.fence(corrected, meta.getId(), survey.lost());
+    Members.Builder members = Members.newBuilder().setTerm(origin.term()).setIndex(origin.index());
+    for (int node : founders) {
+      members.addMembersBuilder().setNode(node).setAddress(survey.address(node)).setVoter(true);
+    }
+    GroupLayout before = Objects.requireNonNull(corrected.groups().get(meta.getId()));
+    change.put(before.toBuilder().setMembers(members).build());
+
+    SortedMap<String, ByteString> keys = new TreeMap<>();
+    change.result().copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
+    KvEngine engine = empty;
+    if (own != null) {
+      deleteOldRecords(own);
+      engine = own.engine();
+    }
+    // A running balancer takes rules only from a newer write than it has seen.
+    keys.put(
+        StateKeys.ACCESS, MvccRestore.valueOf(engine, StateKeys.ACCESS).orElse(ByteString.EMPTY));
+    MvccRestore.rebase(engine, origin, keys);
+    return engine;
+  }
+
+  /** The record of backups names positions of the old history. */
+  private static void deleteOldRecords(Replay meta) throws IOException {
+    TxnRequest.Builder txn = new MetaTransaction().delete(BackupRecords.KEY).toProto().toBuilder();
+    txn.addSuccessBuilder()
+        .getRequestDeleteRangeBuilder()
+        .setKey(LAYOUT)
+        .setRangeEnd(KeyInterval.afterPrefix(LAYOUT));
+    AppliedPosition last = meta.position();
+    byte[] command = Command.newBuilder().setTxn(txn).build().toByteArray();
+    meta.apply(
+        List.of(new CommittedEntry(last.index() + 1, last.term(), 0, true, List.of(command))));
+    if (layoutOf(meta).isPresent()) {
+      throw new IOException("the old layout cannot be deleted from the copy of meta");
+    }
+  }
+}

@@ -1,0 +1,197 @@
+package dev.flotilla.backup.recover;
+
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.backup.restore.Floor;
+import dev.flotilla.backup.seed.FounderException;
+import dev.flotilla.backup.seed.Founders;
+import dev.flotilla.backup.seed.SeedFiles;
+import dev.flotilla.backup.seed.SeedNode;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.restore.v1.Seed;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The steps of a recovery that change the cluster. The package text has their order. */
+record Refounding(
+    RecoveryPorts ports,
+    ClusterSurvey survey,
+    GroupSpec group,
+    List<Integer> founders,
+    Workspace workspace,
+    ProgressMeter progress) {
+  private static final String REPEAT = "Repeat the command.";
+  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final int MAX_ATTEMPTS = 50;
+  private static final int MAX_LOOKS_FOR_LEADER = 1_200;
+
+  /**
+   * Where the new history begins.
+   *
+   * @param stateMillis the time of the replayed state
+   */
+  AppliedPosition origin(FirstState state, List<LogSource> logs, long stateMillis, long minFloor) {
+    Members recorded = membersIn(survey.state());
+    long highest = Math.max(state.highestNumber(), recorded.getIndex());
+    long term = recorded.getTerm();
+    for (LogSource log : logs) {
+      highest = Math.max(highest, log.end().getIndex());
+      term = Math.max(term, log.end().getTerm());
+    }
+    for (ReplicaStatus replica : survey.replicas(group.getId()).values()) {
+      term = Math.max(term, replica.getTerm());
+    }
+    long floor = Floor.of(highest, stateMillis * 1_000, ports.nowMicros());
+    return Floor.origin(Math.max(floor, minFloor), term);
+  }
+
+  private Members membersIn(ClusterState state) {
+    return state
+        .groups()
+        .getOrDefault(group.getId(), GroupLayout.getDefaultInstance())
+        .getMembers();
+  }
+
+  /**
+   * @param replicas the survivors' copies that the state was chosen from, by node
+   * @return where the survivors keep their replicas
+   */
+  List<String> run(
+      FirstState state, AppliedPosition origin, String source, Map<Integer, ReplicaCopy> replicas)
+      throws IOException {
+    SeedFiles files = build(state, origin, source);
+    SortedMap<Integer, SeedNode> nodes = new TreeMap<>();
+    founders.forEach(id -> nodes.put(id, ports.seedNode(survey.name(id), survey.address(id))));
+    Founders seeded = new Founders(nodes);
+    progress.begin(
+        "sending %s to %s".formatted(group.getName(), survey.names(founders)), files.bytes());
+    seeded.stage(files, progress);
+
+    progress.begin("stopping the survivors", 0);
+    requireStillLost();
+    if (!isMeta()) {
+      fence();
+    }
+    List<String> kept = new ArrayList<>();
+    for (Map.Entry<Integer, ReplicaCopy> replica : replicas.entrySet()) {
+      ReplicaCopy copy = ports.stop(survey.address(replica.getKey()), replica.getValue());
+      kept.add(copy.getFolder() + " on " + survey.name(replica.getKey()));
+    }
+
+    progress.begin("waiting for a leader of " + group.getName(), 0);
+    found(seeded, files.seed());
+    awaitLeader(origin);
+    seeded.discard(files.seed());
+    progress.end();
+    return kept;
+  }
+
+  private boolean isMeta() {
+    return group.getName().equals(GroupView.META);
+  }
+
+  private SeedFiles build(FirstState state, AppliedPosition origin, String source)
+      throws IOException {
+    String folder = workspace.emptyFolder("seed");
+    try (KvEngine empty = workspace.newEngine("built")) {
+      state.build(origin, founders, empty).checkpoint(folder);
+    }
+    Seed seed =
+        Seed.newBuilder()
+            .setGroup(group.getId())
+            .setName(group.getName())
+            .setKind(group.getKind())
+            .setIndex(origin.index())
+            .setTerm(origin.term())
+            .addAllVoters(founders)
+            .setSource(source)
+            .build();
+    return SeedFiles.of(seed, workspace.disk(), folder);
+  }
+
+  /** The operator may have thought for long, and the state may be large. */
+  private void requireStillLost() throws IOException {
+    ClusterSurvey now =
+        ClusterSurvey.take(
+            ports,
+            survey.lost().stream()
+                .filter(node -> !ClusterSurvey.isRemoved(survey.node(survey.name(node))))
+                .map(survey::name)
+                .toList());
+    GroupStanding.of(now, group.getId()).requireLost(now);
+  }
+
+  private void fence() throws IOException {
+    int id = group.getId();
+    ClusterState planned = survey.state();
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      ClusterState now = ports.readMeta();
+      if (now.slots().epochOf(id) != planned.slots().epochOf(id)
+          || !now.slots().ranges(id).equals(planned.slots().ranges(id))
+          || !now.groups().containsKey(id)) {
+        throw new RecoveryRefused(
+            "The slots of %s have changed meanwhile. No replica was stopped."
+                .formatted(group.getName()),
+            REPEAT);
+      }
+      if (ports.commit(MetaChanges.fence(now, id, survey.lost()))) {
+        return;
+      }
+    }
+    throw new RecoveryRefused("meta changes too often. No replica was stopped.", REPEAT);
+  }
+
+  /** A founder refuses while it opens an empty replica in place of the stopped one. */
+  private void found(Founders seeded, Seed seed) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        seeded.found(seed);
+        return;
+      } catch (FounderException e) {
+        if (attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        ports.pause(PAUSE);
+      }
+    }
+  }
+
+  /** Also waits until {@code meta} has the new members, because clients find them there. */
+  private void awaitLeader(AppliedPosition origin) throws IOException {
+    SortedMap<Integer, String> addresses = new TreeMap<>();
+    founders.forEach(node -> addresses.put(node, survey.address(node)));
+    for (int look = 0; look < MAX_LOOKS_FOR_LEADER; look++) {
+      // Until the members are registered, every election needs all of them.
+      boolean serves =
+          new NodeReports(ports.statuses(addresses))
+              .leaderOf(group.getId())
+              .filter(leader -> leader.getAppliedIndex() > origin.index())
+              .filter(ReplicaStatus::getMembershipSettled)
+              .filter(leader ->
+                  leader.getMembersList().stream().allMatch(it -> it.getIncarnation() != 0))
+              .isPresent();
+      if (serves && (isMeta() || membersIn(ports.readMeta()).getTerm() >= origin.term())) {
+        return;
+      }
+      ports.pause(PAUSE);
+    }
+    throw new RecoveryRefused(
+        "%s is founded on %s, but does not serve yet."
+            .formatted(group.getName(), survey.names(founders)),
+        "Its first election needs all of them. See flotilla status, and repeat the command.");
+  }
+}

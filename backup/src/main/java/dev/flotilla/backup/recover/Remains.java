@@ -1,0 +1,120 @@
+package dev.flotilla.backup.recover;
+
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds and replays what is left of groups. Closing it ends the replays and temporary copies. */
+final class Remains implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Remains.class);
+
+  private final RecoveryPorts ports;
+  private final ClusterSurvey survey;
+  private final @Nullable ArchivedLog archive;
+  private final Workspace workspace;
+  private final ProgressMeter progress;
+
+  /** By group, then by node. */
+  private final SortedMap<Integer, SortedMap<Integer, ReplicaCopy>> copies = new TreeMap<>();
+
+  private final SortedMap<Integer, Replay> replays = new TreeMap<>();
+
+  Remains(
+      RecoveryPorts ports,
+      ClusterSurvey survey,
+      @Nullable ArchivedLog archive,
+      Workspace workspace,
+      ProgressMeter progress) {
+    this.ports = ports;
+    this.survey = survey;
+    this.archive = archive;
+    this.workspace = workspace;
+    this.progress = progress;
+  }
+
+  /**
+   * Copies of the group's replicas that have heard of it, by node. Of a group that serves, only the
+   * leader's state is copied.
+   */
+  SortedMap<Integer, ReplicaCopy> replicas(int group) throws IOException {
+    SortedMap<Integer, ReplicaCopy> made = copies.get(group);
+    if (made == null) {
+      made = new TreeMap<>();
+      copies.put(group, made);
+      Optional<Integer> leader = GroupStanding.of(survey, group).leader();
+      for (Map.Entry<Integer, ReplicaStatus> replica : survey.replicas(group).entrySet()) {
+        int node = replica.getKey();
+        ReplicaStatus status = replica.getValue();
+        if (leader.orElse(node) == node
+            && (status.getLastIndex() > 0 || status.getMembersCount() > 0)) {
+          made.put(node, ports.copy(survey.address(node), group, leader.isPresent()));
+        }
+      }
+    }
+    return made;
+  }
+
+  /** Every log of the group that has an entry, the newest first. */
+  List<LogSource> logs(int group) throws IOException {
+    List<LogSource> left = new ArrayList<>();
+    replicas(group)
+        .forEach(
+            (node, copy) -> left.add(logOf(node, copy, "the replica on " + survey.name(node))));
+    survey
+        .inspections()
+        .forEach((node, inspection) ->
+            inspection.getKeptList().stream()
+                .filter(copy -> copy.getGroup() == group)
+                .map(copy -> logOf(node, copy, copy.getFolder() + " on " + survey.name(node)))
+                .forEach(left::add));
+    if (archive != null) {
+      archive.of(group).ifPresent(left::add);
+    }
+    left.removeIf(log -> log.end().getIndex() == 0);
+    List<LogSource> ordered = new ArrayList<>();
+    while (!left.isEmpty()) {
+      ordered.add(LogSource.newest(left).orElseThrow());
+      left.remove(ordered.getLast());
+    }
+    return ordered;
+  }
+
+  private LogSource logOf(int node, ReplicaCopy copy, String description) {
+    return new SurvivorLog(description, copy, request -> ports.read(survey.address(node), request));
+  }
+
+  /** Closes the group's earlier replay. */
+  Replay replay(GroupSpec group, LogSource log) throws IOException {
+    Optional.ofNullable(replays.remove(group.getId())).ifPresent(Replay::close);
+    Replay replay = log.replay(group, workspace, progress);
+    replays.put(group.getId(), replay);
+    return replay;
+  }
+
+  @Override
+  public void close() {
+    replays.values().forEach(Replay::close);
+    copies.values().forEach(byNode -> byNode.forEach(this::drop));
+  }
+
+  private void drop(int node, ReplicaCopy copy) {
+    try {
+      ports.drop(survey.address(node), copy.getFolder());
+    } catch (IOException e) {
+      LOG.debug("{} deletes {} by itself: {}", survey.name(node), copy.getFolder(), e.getMessage());
+    }
+  }
+}

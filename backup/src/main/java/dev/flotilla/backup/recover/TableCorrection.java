@@ -1,0 +1,343 @@
+package dev.flotilla.backup.recover;
+
+import static dev.flotilla.proto.control.v1.MovePhase.MOVE_PHASE_ABORTED;
+import static dev.flotilla.proto.control.v1.MovePhase.MOVE_PHASE_COMMITTED;
+import static dev.flotilla.proto.control.v1.MovePhase.MOVE_PHASE_COPYING;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.GroupEpoch;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.kv.v1.MoveSide;
+import dev.flotilla.proto.kv.v1.MoveSide.Phase;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Corrects the slot table and the moves of a {@code meta} that has forgotten something, from what
+ * the groups say. Afterwards every move that a group waits for has a decided record, so the driver
+ * finishes it.
+ *
+ * <ul>
+ *   <li>A decision that a node has seen stands, because that node may still carry it out.
+ *   <li>A move with an Activate or a Release is committed.
+ *   <li>A frozen move whose target may be a group without a majority is committed too. That group
+ *       may have served the slots, and only its own recovery raises their revisions. It then copies
+ *       them from the source.
+ *   <li>Any other move is aborted.
+ *   <li>A slot that no serving group has belongs to a group without a majority.
+ * </ul>
+ */
+final class TableCorrection {
+
+  /**
+   * @param moves by source
+   * @param reassigned the slots whose owner has changed
+   * @param forgotten how many moves the groups wait for that had no record
+   */
+  record Result(
+      ClusterLayout table, SortedMap<Integer, Move> moves, BitSet reassigned, int forgotten) {}
+
+  private final ClusterState known;
+  private final long epoch;
+  private final List<SlotClaims> serving;
+  private final List<SlotClaims> lost;
+  private final SortedMap<Integer, Move> recorded = new TreeMap<>();
+  private final int[] owners = new int[Slots.COUNT];
+
+  /** Slots of which a serving group is the owner. */
+  private final BitSet settled = new BitSet();
+
+  /** The moves that serving groups wait for, by id. */
+  private final SortedMap<Long, Move> open = new TreeMap<>();
+
+  private TableCorrection(ClusterState known, List<SlotClaims> groups, long epoch) {
+    this.known = known;
+    this.epoch = epoch;
+    this.serving = groups.stream().filter(SlotClaims::serves).toList();
+    this.lost = groups.stream().filter(group -> !group.serves()).toList();
+    known.moves().keySet().forEach(source -> recorded.put(source, decided(known, source)));
+    IntStream.range(0, Slots.COUNT).forEach(slot -> owners[slot] = known.slots().groupOf(slot));
+  }
+
+  /**
+   * @param known a state that {@code meta} has committed
+   * @param groups all groups that can have slots; with an empty report if nothing is left of one
+   * @param epoch of the corrected table, above all earlier ones
+   */
+  static Result of(ClusterState known, List<SlotClaims> groups, long epoch) {
+    return new TableCorrection(known, groups, epoch).correct();
+  }
+
+  /** The record of a group's outgoing move; aborted if it is still copying. */
+  static Move decided(ClusterState state, int source) {
+    Move move = state.moves().getOrDefault(source, Move.getDefaultInstance());
+    return move.getPhase() == MOVE_PHASE_COPYING
+        ? move.toBuilder()
+            .setId(state.revisionOf(StateKeys.MOVES + source))
+            .setPhase(MOVE_PHASE_ABORTED)
+            .build()
+        : move;
+  }
+
+  private Result correct() {
+    for (SlotClaims group : serving) {
+      group.owned().stream()
+          .filter(slot -> !group.frozen().get(slot))
+          .forEach(slot -> settle(slot, group.group()));
+    }
+    // The newest move of a slot says where it is.
+    serving.stream()
+        .filter(group -> SlotClaims.isOpen(group.outgoing()))
+        .sorted(Comparator.comparingLong((SlotClaims group) -> group.outgoing().getId()).reversed())
+        .forEach(this::decideOutgoing);
+    List<SlotClaims> targets =
+        serving.stream()
+            .filter(group -> SlotClaims.isOpen(group.incoming()))
+            .filter(group -> !open.containsKey(group.incoming().getId()))
+            .toList();
+    targets.forEach(this::commitIfReleased);
+    IntStream.range(0, Slots.COUNT)
+        .filter(slot -> !settled.get(slot))
+        .forEach(slot -> owners[slot] = lostOwnerOf(slot));
+    for (SlotClaims target : targets) {
+      MoveSide side = target.incoming();
+      int source = sourceOf(side).orElse(owners[side.getSlots(0)]);
+      open.putIfAbsent(side.getId(), record(side, source, target.group(), MOVE_PHASE_ABORTED));
+    }
+    SortedMap<Integer, Move> moves = moves();
+    BitSet reassigned = new BitSet();
+    IntStream.range(0, Slots.COUNT)
+        .filter(slot -> owners[slot] != known.slots().groupOf(slot))
+        .forEach(reassigned::set);
+    int forgotten = (int) open.keySet().stream().filter(id -> recordOf(id).isEmpty()).count();
+    return new Result(table(moves, reassigned), moves, reassigned, forgotten);
+  }
+
+  private void settle(int slot, int owner) {
+    if (!settled.get(slot)) {
+      settled.set(slot);
+      owners[slot] = owner;
+    }
+  }
+
+  private Optional<Move> recordOf(long id) {
+    return recorded.values().stream().filter(move -> move.getId() == id).findFirst();
+  }
+
+  /** A record that was still copying is no decision: a later one may be lost. */
+  private boolean wasDecided(long id, MovePhase phase) {
+    return known.moves().values().stream()
+        .anyMatch(move -> move.getId() == id && move.getPhase() == phase);
+  }
+
+  private Optional<SlotClaims> groupWith(Predicate<SlotClaims> claim) {
+    return Stream.concat(serving.stream(), lost.stream()).filter(claim).findFirst();
+  }
+
+  private Optional<Integer> sourceOf(MoveSide side) {
+    return recordOf(side.getId())
+        .map(Move::getSource)
+        .or(() -> groupWith(it -> it.outgoing().getId() == side.getId()).map(SlotClaims::group));
+  }
+
+  private boolean isLost(int group) {
+    return lost.stream().anyMatch(it -> it.group() == group);
+  }
+
+  private void decideOutgoing(SlotClaims source) {
+    MoveSide side = source.outgoing();
+    long id = side.getId();
+    Optional<Integer> elsewhere =
+        side.getSlotsList().stream().filter(settled::get).findFirst().map(slot -> owners[slot]);
+    int target =
+        recordOf(id)
+            .map(Move::getTarget)
+            .or(() -> groupWith(it -> it.incoming().getId() == id).map(SlotClaims::group))
+            .or(() -> elsewhere)
+            .or(() -> likelyLostOwnerOf(side.getSlots(0), source.group()))
+            .orElse(source.group());
+    boolean committed =
+        side.getPhase() != Phase.PHASE_FROZEN
+            || elsewhere.isPresent()
+            || wasDecided(id, MOVE_PHASE_COMMITTED)
+            || (isLost(target) && !wasDecided(id, MOVE_PHASE_ABORTED));
+    open.put(
+        id,
+        record(
+            side, source.group(), target, committed ? MOVE_PHASE_COMMITTED : MOVE_PHASE_ABORTED));
+    boolean activates = serving.stream().anyMatch(it -> isReady(it, id));
+    for (int slot : side.getSlotsList()) {
+      if (!committed || activates) {
+        settle(slot, committed ? target : source.group());
+      } else if (!settled.get(slot) && !wasDecided(id, MOVE_PHASE_COMMITTED)) {
+        owners[slot] = target;
+      }
+    }
+  }
+
+  private static boolean isReady(SlotClaims target, long id) {
+    return target.incoming().getId() == id && target.incoming().getPhase() == Phase.PHASE_READY;
+  }
+
+  /** For a move whose source does not serve, or has not frozen the slots. */
+  private void commitIfReleased(SlotClaims target) {
+    MoveSide side = target.incoming();
+    long id = side.getId();
+    boolean released =
+        lost.stream()
+            .map(SlotClaims::outgoing)
+            .filter(it -> it.getId() == id && SlotClaims.isOpen(it))
+            .anyMatch(it -> it.getPhase() != Phase.PHASE_FROZEN);
+    if (isReady(target, id) && (released || wasDecided(id, MOVE_PHASE_COMMITTED))) {
+      int source = sourceOf(side).orElseThrow();
+      open.put(id, record(side, source, target.group(), MOVE_PHASE_COMMITTED));
+      side.getSlotsList().forEach(slot -> settle(slot, target.group()));
+    }
+  }
+
+  private Move record(MoveSide side, int source, int target, MovePhase phase) {
+    return recordOf(side.getId())
+        .filter(move -> move.getPhase() == phase)
+        .orElseGet(() ->
+            Move.newBuilder()
+                .setId(side.getId())
+                .setSource(source)
+                .setTarget(target)
+                .addAllSlots(side.getSlotsList())
+                .setPhase(phase)
+                .setEpoch(phase == MOVE_PHASE_COMMITTED ? epoch : 0)
+                .setDigestLost(phase == MOVE_PHASE_COMMITTED)
+                .build());
+  }
+
+  /** Whether a copy has seen a move that the table has not. Otherwise the table knows better. */
+  private boolean isAhead(SlotClaims copy) {
+    return copy.report().getEpoch() > known.slots().epochOf(copy.group());
+  }
+
+  private int lostOwnerOf(int slot) {
+    int listed = owners[slot];
+    Optional<SlotClaims> claimant =
+        lost.stream()
+            .filter(it -> isAhead(it) && it.owned().get(slot))
+            .filter(it ->
+                !it.frozen().get(slot) || !wasDecided(it.outgoing().getId(), MOVE_PHASE_COMMITTED))
+            .max(
+                Comparator.comparing((SlotClaims it) -> !it.frozen().get(slot))
+                    .thenComparingLong(it -> it.report().getEpoch()));
+    if (claimant.isPresent()) {
+      return claimant.get().group();
+    }
+    Optional<SlotClaims> owner = groupWith(it -> it.group() == listed);
+    boolean gaveItAway =
+        owner
+            .filter(it -> it.serves() ? it.report().getEpoch() > 0 : isAhead(it))
+            .filter(it -> it.serves() || !it.incoming().getSlotsList().contains(slot))
+            .isPresent();
+    if (!gaveItAway) {
+      return listed;
+    }
+    return likelyLostOwnerOf(slot, listed)
+        .or(() -> Optional.of(listed).filter(this::isLost))
+        .orElseThrow(() ->
+            new RecoveryRefused(
+                "No group has slot " + slot + ", although all that the nodes know of answer.",
+                "Start the nodes that are down, and repeat the command."));
+  }
+
+  /** Where a slot has gone, if no serving group has it. */
+  private Optional<Integer> likelyLostOwnerOf(int slot, int from) {
+    return lost.stream()
+        .filter(it -> it.group() != from)
+        .max(
+            Comparator.comparing((SlotClaims it) -> it.incoming().getSlotsList().contains(slot))
+                .thenComparing(it -> known.finalSlots().groupOf(slot) == it.group())
+                .thenComparingInt(SlotClaims::group))
+        .map(SlotClaims::group);
+  }
+
+  private SortedMap<Integer, Move> moves() {
+    SortedMap<Integer, Move> moves = new TreeMap<>(recorded);
+    // A record tells the recovery of the target where it can still find the slots.
+    for (SlotClaims source : lost) {
+      MoveSide side = source.outgoing();
+      int owner = SlotClaims.isOpen(side) ? owners[side.getSlots(0)] : source.group();
+      if (owner != source.group() && isLost(owner) && mayReplace(source.group(), side.getId())) {
+        moves.put(source.group(), record(side, source.group(), owner, MOVE_PHASE_COMMITTED));
+      }
+    }
+    // A source has one record. Its oldest move blocks the others, so that one gets it.
+    for (Move move : open.reversed().values()) {
+      if (mayReplace(move.getSource(), move.getId())) {
+        moves.put(move.getSource(), move);
+      }
+    }
+    return moves;
+  }
+
+  private boolean mayReplace(int source, long id) {
+    Move last = recorded.get(source);
+    return last == null || last.getId() <= id || last.getPhase() != MOVE_PHASE_COMMITTED;
+  }
+
+  /** Lists wait until each group is at the epoch that the table has for it. */
+  private ClusterLayout table(SortedMap<Integer, Move> moves, BitSet reassigned) {
+    SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();
+    known.table().getGroupEpochsList().forEach(entry -> epochs.put(entry.getGroup(), entry));
+    for (SlotClaims group : Stream.concat(serving.stream(), lost.stream()).toList()) {
+      int id = group.group();
+      long next = group.serves() ? finalEpochOf(group, moves) : lostEpochOf(id, reassigned);
+      if (next != 0 && next != known.slots().epochOf(id)) {
+        // The index of a forgotten Freeze is unknown. Too high a one only makes watches start over.
+        long frozenIndex =
+            Math.max(known.slots().frozenIndex(id), group.report().getAppliedIndex());
+        epochs.put(
+            id,
+            GroupEpoch.newBuilder()
+                .setGroup(id)
+                .setEpoch(next)
+                .setFrozenIndex(frozenIndex)
+                .build());
+      }
+    }
+    List<Integer> slotOwners = new ArrayList<>(Slots.COUNT);
+    IntStream.of(owners).forEach(slotOwners::add);
+    return known.table().toBuilder()
+        .setEpoch(epoch)
+        .clearSlotOwners()
+        .addAllSlotOwners(slotOwners)
+        .clearGroupEpochs()
+        .addAllGroupEpochs(epochs.values())
+        .build();
+  }
+
+  private static long finalEpochOf(SlotClaims group, SortedMap<Integer, Move> moves) {
+    long last = group.report().getEpoch();
+    for (Move move : moves.values()) {
+      boolean releases = group.outgoing().getId() == move.getId() && !group.frozen().isEmpty();
+      if (move.getPhase() == MOVE_PHASE_COMMITTED && (releases || isReady(group, move.getId()))) {
+        last = Math.max(last, move.getEpoch());
+      }
+    }
+    return last;
+  }
+
+  private long lostEpochOf(int group, BitSet reassigned) {
+    boolean changed =
+        reassigned.stream()
+            .anyMatch(slot -> owners[slot] == group || known.slots().groupOf(slot) == group);
+    return changed ? epoch : known.slots().epochOf(group);
+  }
+}

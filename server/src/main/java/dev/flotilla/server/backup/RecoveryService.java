@@ -1,0 +1,236 @@
+package dev.flotilla.server.backup;
+
+import static dev.flotilla.server.backup.GrpcAnswers.answer;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.Report;
+import dev.flotilla.proto.kv.v1.SlotReport;
+import dev.flotilla.proto.recovery.v1.CopyBytes;
+import dev.flotilla.proto.recovery.v1.CopyReplicaRequest;
+import dev.flotilla.proto.recovery.v1.DropCopyReply;
+import dev.flotilla.proto.recovery.v1.DropCopyRequest;
+import dev.flotilla.proto.recovery.v1.InspectRequest;
+import dev.flotilla.proto.recovery.v1.Inspection;
+import dev.flotilla.proto.recovery.v1.ReadCopyRequest;
+import dev.flotilla.proto.recovery.v1.ReadSlotsRequest;
+import dev.flotilla.proto.recovery.v1.RecoveryGrpc;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.RaftNode;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.replica.ReplicaCopies;
+import dev.flotilla.raft.transport.NodeServer;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Delayed;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A node's side of {@code flotilla recover}. */
+public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RecoveryService.class);
+  private static final int MAX_CALLS = 8;
+
+  /** A copy holds files that the replica has replaced, so that of a killed command must go. */
+  private static final long IDLE_MINUTES = 30;
+
+  private final RaftNode node;
+  private final ReplicaCopies copies;
+  private final Supplier<Optional<ClusterState>> state;
+  private final Semaphore calls = new Semaphore(MAX_CALLS);
+
+  /** Starts with the first call. Never interrupted (H38). */
+  private final ScheduledThreadPoolExecutor files =
+      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("recovery").factory());
+
+  private volatile long usedNanos;
+
+  /** Deletes the temporary copies of the node's last run. */
+  public RecoveryService(RaftNode node, Disk disk, Supplier<Optional<ClusterState>> state)
+      throws IOException {
+    this.node = node;
+    this.copies = new ReplicaCopies(disk);
+    this.state = state;
+    files.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    copies.dropAll();
+  }
+
+  @Override
+  public void inspect(InspectRequest request, StreamObserver<Inspection> reply) {
+    onFiles(
+        reply,
+        () -> {
+          Inspection.Builder inspection = Inspection.newBuilder().addAllKept(copies.kept());
+          state.get().ifPresent(known -> inspection.setLayout(known.copy().toProto()));
+          return inspection.build();
+        });
+  }
+
+  @Override
+  public void readSlots(ReadSlotsRequest request, StreamObserver<SlotReport> reply) {
+    Request.Builder query =
+        Request.newBuilder()
+            .setGroup(request.getGroup())
+            .setQuery(MoveQuery.newBuilder().setReport(Report.newBuilder()).build().toByteString());
+    CompletableFuture<Reply> answered = new CompletableFuture<>();
+    ClientChannel channel =
+        new ClientChannel() {
+          @Override
+          public void reply(Reply answer) {
+            answered.complete(answer);
+          }
+
+          @Override
+          public void flush() {}
+        };
+    limited(
+        reply,
+        () -> {
+          node.handler().submitOwn(channel, RequestBatch.newBuilder().addRequests(query).build());
+          return answered.thenApplyAsync(RecoveryService::reportIn, files);
+        });
+  }
+
+  private static SlotReport reportIn(Reply reply) {
+    if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {
+      throw new IllegalStateException(reply.getMessage());
+    }
+    try {
+      MoveResult result = MoveResult.parseFrom(reply.getResult());
+      if (result.hasReport()) {
+        return result.getReport();
+      }
+    } catch (InvalidProtocolBufferException e) {
+      LOG.debug("the answer of a group of another kind", e);
+    }
+    throw new IllegalArgumentException("the group has no slots");
+  }
+
+  @Override
+  public void copyReplica(CopyReplicaRequest request, StreamObserver<ReplicaCopy> reply) {
+    String caller = NodeServer.caller();
+    limited(
+        reply,
+        () ->
+            node.copyReplica(request.getGroup(), request.getStateOnly())
+                .thenApplyAsync(
+                    copy -> {
+                      node.handler()
+                          .audit(caller, "copy its replica of group " + copy.getGroup(), "done");
+                      usedNanos = System.nanoTime();
+                      expireLater();
+                      return copy;
+                    },
+                    files));
+  }
+
+  /** One task waits at most. */
+  private void expireLater() {
+    if (files.getQueue().stream().noneMatch(RecoveryService::isDelayed)) {
+      var _ = files.schedule(this::expire, IDLE_MINUTES, TimeUnit.MINUTES);
+    }
+  }
+
+  private static boolean isDelayed(Runnable task) {
+    return task instanceof Delayed delayed && delayed.getDelay(TimeUnit.SECONDS) > 0;
+  }
+
+  private void expire() {
+    try {
+      if (calls.availablePermits() == MAX_CALLS
+          && System.nanoTime() - usedNanos >= TimeUnit.MINUTES.toNanos(IDLE_MINUTES)) {
+        copies.dropAll();
+        return;
+      }
+    } catch (IOException e) {
+      LOG.warn("event=copies-not-deleted", e);
+    }
+    expireLater();
+  }
+
+  @Override
+  public void readCopy(ReadCopyRequest request, StreamObserver<CopyBytes> reply) {
+    usedNanos = System.nanoTime();
+    onFiles(
+        reply,
+        () ->
+            CopyBytes.newBuilder()
+                .setData(copies.read(request.getFolder(), request.getFile(), request.getOffset()))
+                .build());
+  }
+
+  @Override
+  public void dropCopy(DropCopyRequest request, StreamObserver<DropCopyReply> reply) {
+    onFiles(
+        reply,
+        () -> {
+          copies.drop(request.getFolder());
+          return DropCopyReply.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void stopReplica(ReplicaCopy read, StreamObserver<ReplicaCopy> reply) {
+    String caller = NodeServer.caller();
+    String command = "stop its replica of group " + read.getGroup() + " for a recovery";
+    limited(
+        reply,
+        () ->
+            node.stopReplica(read)
+                .whenCompleteAsync(
+                    (kept, _) ->
+                        node.handler()
+                            .audit(
+                                caller,
+                                command,
+                                kept == null ? "refused" : "kept in " + kept.getFolder()),
+                    files));
+  }
+
+  private <T> void onFiles(StreamObserver<T> reply, Callable<T> work) {
+    limited(
+        reply,
+        () -> {
+          CompletableFuture<T> result = new CompletableFuture<>();
+          files.execute(() -> {
+            try {
+              result.complete(work.call());
+            } catch (Exception e) {
+              result.completeExceptionally(e);
+            }
+          });
+          return result;
+        });
+  }
+
+  private <T> void limited(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
+    if (!calls.tryAcquire()) {
+      reply.onError(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription("the node has too many calls of a recovery")
+              .asRuntimeException());
+      return;
+    }
+    answer(reply, () -> GrpcAnswers.started(work).whenComplete((_, _) -> calls.release()));
+  }
+
+  @Override
+  public void close() {
+    files.shutdown();
+  }
+}
