@@ -1,11 +1,8 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.client.discovery.LayoutSources;
-import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.cluster.NewCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.DurationConverter;
@@ -13,17 +10,13 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.server.layout.FileLayout;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -52,8 +45,6 @@ import picocli.CommandLine.Option;
     })
 public final class InitCommand implements Callable<Integer> {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
-  private static final long PAUSE_MILLIS = 100;
-  private static final String SAME_FILE_ADVICE = "Give all nodes the same cluster file.";
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
@@ -75,15 +66,21 @@ public final class InitCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     ClusterConfig config = options.cluster().config();
     try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
-      boolean isNew = !awaitNodes(config, cluster);
+      NewCluster nodes =
+          new NewCluster(config, cluster, terminal, timeout, options.cluster().argument());
+      // Some nodes of an initialised cluster may be down.
+      boolean isNew =
+          !isInitialised(config, nodes.awaitNodes("init", view -> isInitialised(config, view)));
       if (isNew) {
-        requireSameClusterFile(config, cluster);
-        requireNoDataElsewhere(config, cluster.fetchView());
+        nodes.requireSameClusterFile();
+        ClusterView view = cluster.fetchView();
+        requireNoRestore(view);
+        requireNoDataElsewhere(config, view);
         bootstrap(config, cluster);
       }
       // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,
       // and then the empty nodes never elect a leader.
-      awaitLeaders(cluster, isNew);
+      awaitLeaders(nodes, isNew);
       String message =
           isNew
               ? "Cluster %s is initialised: %d nodes, groups %s."
@@ -97,96 +94,27 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Waits until all nodes answer.
-   *
-   * @return whether the cluster is already initialised; in that case some nodes may be down
-   */
-  private boolean awaitNodes(ClusterConfig config, ClusterConnection cluster)
-      throws InterruptedException {
-    ClusterView last =
-        Poller.SYSTEM.poll(
-            cluster::fetchView,
-            view -> noneLeft("waiting for ", missing(config, view)) || isInitialised(config, view),
-            timeout,
-            PAUSE_MILLIS);
-    if (isInitialised(config, last)) {
-      return true;
-    }
-    List<String> missing = missing(config, last);
-    if (!missing.isEmpty()) {
-      throw CommandFailure.noQuorum(
-          "Nothing was changed: init needs all nodes running, and there is no answer from %s."
-              .formatted(String.join(", ", missing)),
-          "Start them with: flotilla node NAME%s; then try again."
-              .formatted(options.cluster().argument()));
-    }
-    return false;
-  }
-
-  /** Shows the remaining names as progress, and returns whether none remain. */
-  private boolean noneLeft(String prefix, List<String> names) {
-    terminal.progress(prefix + String.join(", ", names));
-    return names.isEmpty();
-  }
-
-  private static List<String> leaderless(ClusterConfig config, ClusterView view) {
-    return config.groups().stream()
-        .filter(group -> view.group(group.id()).filter(ClusterView.Group::takesWrites).isEmpty())
-        .map(Group::name)
-        .toList();
-  }
-
-  private static List<String> missing(ClusterConfig config, ClusterView view) {
-    return config.nodes().stream()
-        .filter(node -> view.node(node.id()).filter(ClusterView.Node::answers).isEmpty())
-        .map(node -> node.name() + " (" + node.grpc().advertise() + ")")
-        .toList();
-  }
-
   private static boolean isInitialised(ClusterConfig config, ClusterView view) {
     return view.group(config.meta().id()).filter(group -> group.commitIndex() > 0).isPresent();
   }
 
-  /** With different cluster files, two nodes could bootstrap the same group independently. */
-  private void requireSameClusterFile(ClusterConfig config, ClusterConnection cluster) {
-    Layout ours = FileLayout.of(config);
-    List<String> addresses = List.copyOf(config.grpcAddresses().values());
-    try (LayoutSources sources = new LayoutSources(addresses, cluster.network(), null)) {
-      for (int i = 0; i < addresses.size(); i++) {
-        Layout theirs = Layout.of(sources.all().get(i).ask(timeout).join());
-        String node = config.nodes().get(i).name() + " (" + addresses.get(i) + ")";
-        if (!theirs.clusterId().equals(ours.clusterId())) {
-          throw refused(
-              "%s belongs to the cluster %s, not to %s."
-                  .formatted(node, theirs.clusterId(), ours.clusterId()),
-              SAME_FILE_ADVICE);
-        }
-        if (!theirs.slots().owners().equals(ours.slots().owners())
-            || !placement(theirs).equals(placement(ours))) {
-          throw refused(
-              node + " runs with another cluster file: the groups or their members differ.",
-              SAME_FILE_ADVICE);
-        }
-      }
-    } catch (CompletionException e) {
-      throw CommandFailure.noQuorum(
-          "Nothing was changed: a node stopped answering (" + e.getMessage() + ").", "Try again.");
+  /** Bootstrapping would put empty groups beside the restored ones. */
+  private static void requireNoRestore(ClusterView view) {
+    if (view.nodes().stream().anyMatch(node -> node.status().getGeneration() != 0)) {
+      throw NewCluster.refused(
+          "a restore has begun on these nodes.",
+          "Repeat flotilla restore to finish it, or start the nodes again with empty folders.");
     }
   }
 
   private static void requireNoDataElsewhere(ClusterConfig config, ClusterView view) {
     Optional<String> group = groupHeldOnlyByLaterMembers(config, view);
     if (group.isPresent()) {
-      throw refused(
+      throw NewCluster.refused(
           "The group " + group.get() + " has data, but its initial members have lost theirs.",
           "Its current members have the data: flotilla members add %s NODE gives it to the others."
               .formatted(group.get()));
     }
-  }
-
-  private static CommandFailure refused(String why, String advice) {
-    return CommandFailure.badConfiguration("Nothing was changed: " + why, advice);
   }
 
   /**
@@ -209,16 +137,6 @@ public final class InitCommand implements Callable<Integer> {
         .anyMatch(replica -> replica.getGroup() == group && replica.getMembersCount() > 0);
   }
 
-  /** The groups and the ids of their members. Addresses may differ between cluster files. */
-  private static Set<List<Object>> placement(Layout layout) {
-    return layout.groups().stream()
-        .map(group -> {
-          List<Integer> nodes = group.members().stream().map(GroupView.Member::node).toList();
-          return List.<Object>of(group.id(), group.name(), group.kind(), nodes);
-        })
-        .collect(Collectors.toSet());
-  }
-
   private void bootstrap(ClusterConfig config, ClusterConnection cluster) {
     List<Integer> last = config.meta().nodes();
     List<ClusterConfig.Node> order =
@@ -236,13 +154,8 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
-  private void awaitLeaders(ClusterConnection cluster, boolean isNew) throws InterruptedException {
-    List<String> without =
-        Poller.SYSTEM.poll(
-            () -> leaderless(cluster.config(), cluster.fetchView()),
-            groups -> noneLeft("waiting for leaders of ", groups),
-            timeout,
-            PAUSE_MILLIS);
+  private void awaitLeaders(NewCluster nodes, boolean isNew) throws InterruptedException {
+    List<String> without = nodes.awaitLeaders();
     if (!without.isEmpty()) {
       throw CommandFailure.noQuorum(
           (isNew

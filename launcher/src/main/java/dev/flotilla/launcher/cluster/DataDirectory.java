@@ -54,6 +54,16 @@ public final class DataDirectory {
 
   private static final long LOCK_RETRY_MILLIS = 50;
 
+  /** The work folder of a restore. */
+  private static final String RESTORE_NAME = "restoring";
+
+  /**
+   * What a backup asks of the new cluster.
+   *
+   * @param keyspaces the names of its groups of the kind {@code mvcc}
+   */
+  public record Restoring(String clusterId, List<String> keyspaces) {}
+
   private final Path path;
 
   public DataDirectory(Path path) {
@@ -116,6 +126,7 @@ public final class DataDirectory {
       throws IOException, InterruptedException {
     if (!Files.exists(configFile())) {
       requireEmpty();
+      FileTree.delete(restoreFolder());
     }
     return update(
         overrides,
@@ -127,6 +138,36 @@ public final class DataDirectory {
           stored.ifPresent(before -> requireSameShape(before, wanted));
           return secure && wanted.security().tls() == null ? withTls(wanted) : wanted;
         });
+  }
+
+  /**
+   * Writes the file of a cluster that waits for a restore, unless an interrupted one has. Call
+   * {@link #prepare} next.
+   */
+  public void prepareRestore(LocalLayout layout, Restoring backup)
+      throws IOException, InterruptedException {
+    if (!Files.exists(configFile())) {
+      requireEmpty();
+    }
+    PrivateDirectory.create(restoreFolder());
+    Files.writeString(restoreMarker(), "");
+    update(
+        Overrides.none(),
+        stored ->
+            stored.orElseGet(() -> layout.restoring(backup.clusterId(), path, backup.keyspaces())));
+  }
+
+  public Path restoreFolder() {
+    return path.resolve(RESTORE_NAME);
+  }
+
+  /** Exists from before the cluster file of a restore is written until all groups serve. */
+  public Path restoreMarker() {
+    return restoreFolder().resolve("PENDING");
+  }
+
+  public boolean isRestoring() {
+    return Files.exists(restoreMarker());
   }
 
   /** Only the migration from format 1 founds a group that the file gains. */
@@ -291,7 +332,8 @@ public final class DataDirectory {
       for (Path entry : entries) {
         String name = String.valueOf(entry.getFileName());
         if (!known.contains(entry)
-            && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, Inbox.NAME, "logs").contains(name)) {
+            && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, Inbox.NAME, RESTORE_NAME, "logs")
+                .contains(name)) {
           return Optional.of(name);
         }
       }
@@ -339,7 +381,9 @@ public final class DataDirectory {
       data.add(tls.directory());
     }
     data.removeIf(folder -> !folder.startsWith(path) || folder.equals(path));
-    data.addAll(List.of(stored.logDirectory(), path.resolve(ProcessFile.NAME), configFile()));
+    data.addAll(
+        List.of(
+            stored.logDirectory(), path.resolve(ProcessFile.NAME), restoreFolder(), configFile()));
     return data;
   }
 }

@@ -50,6 +50,9 @@ public final class StartCommand implements Callable<Integer> {
   /** Longer than the timeout of {@code up}, which reports what is missing. */
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(4);
 
+  /** A restore takes as long as its data needs, and ends by itself if it fails. */
+  private static final Duration RESTORE_TIMEOUT = Duration.ofDays(1);
+
   /** How long to wait for an already running cluster to be ready. */
   private static final Duration RUNNING_TIMEOUT = Duration.ofSeconds(10);
 
@@ -134,6 +137,11 @@ public final class StartCommand implements Callable<Integer> {
   }
 
   private ProcessFile alreadyRunning(RunningLauncher launcher) throws InterruptedException {
+    if (up.restore.isWanted()) {
+      throw CommandFailure.badConfiguration(
+          "Nothing was changed: a cluster runs from this directory (pid " + launcher.pid() + ").",
+          "Restore into another --data-dir, or stop it and add --fresh.");
+    }
     if (up.fresh) {
       throw CommandFailure.failed(
           "The cluster runs (pid " + launcher.pid() + "); its data cannot be deleted.",
@@ -155,6 +163,7 @@ public final class StartCommand implements Callable<Integer> {
     String script = StartScript.require(dependencies.script(), "flotilla start");
     Preflight.requireFreePorts(layout.config("preflight", directory.path()));
     if (up.fresh) {
+      var _ = up.restore.check(directory, true);
       // Delete the data here: the new process would delete its own output file.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
         if (UpCommand.clearFor(up, directory) && !output.json()) {
@@ -183,10 +192,11 @@ public final class StartCommand implements Callable<Integer> {
               long seconds = (poller.nanoTime() - startNanos) / 1_000_000_000L;
               terminal.progress("waiting for the cluster, " + seconds + " s");
               return written(directory, process.pid(), startMillis)
+                  .filter(_ -> !new DataDirectory(directory).isRestoring())
                   .filter(file -> HttpProbe.isReady(file.balancer().http()));
             },
             file -> file.isPresent() || !process.isAlive(),
-            READY_TIMEOUT,
+            up.restore.isWanted() ? RESTORE_TIMEOUT : READY_TIMEOUT,
             POLL_MILLIS);
     if (ready.isPresent()) {
       return ready.get();

@@ -62,6 +62,7 @@ import picocli.CommandLine.Option;
       "  flotilla up --base-port 18080       every port shifted by 10000",
       "  flotilla up --secure                certificates and a token, as in production",
       "  flotilla up --fresh                 deletes the cluster's data first",
+      "  flotilla up --restore /backups      a new cluster with the data of the newest backup",
       "  flotilla up --groups 1 --nodes-per-group 5 --data-dir /tmp/five",
       "  flotilla up --groups 16 --nodes 3   sixteen groups, all on the same three nodes"
     })
@@ -103,9 +104,13 @@ public final class UpCommand implements Callable<Integer> {
     if (options.processes) {
       StartScript.require(StartScript.path(), "--processes"); // before anything is deleted
     }
+    DataDirectory.Restoring backup = options.restore.check(directory, options.fresh);
     if (options.fresh && clearFor(options, directory)) {
       String deleted = "Deleted the data in " + directory.path();
       output.print(terminal, Json.object("message", deleted), deleted);
+    }
+    if (backup != null) {
+      directory.prepareRestore(layout, backup);
     }
     ClusterConfig wanted = directory.prepare(layout, options.secure, overrides);
     String etcdProblem = etcdProblem(wanted);
@@ -130,10 +135,18 @@ public final class UpCommand implements Callable<Integer> {
       terminal.problem(
           "warning: insecure: everybody who reaches the ports reads and changes everything");
     }
-    warnOfLostData(current);
+    if (backup == null) {
+      warnOfLostData(current);
+    }
     try (Supervisor supervisor =
         new Supervisor(directory, config, terminal, signals, etcdProblem)) {
       start(supervisor, config, directory);
+      if (backup != null
+          && !options.restore.run(directory, terminal, output.json(), signals::isRequested)) {
+        stop(supervisor);
+        throw new CommandFailure(
+            ExitCode.INTERRUPTED, "The restore was stopped.", "Repeat the command to finish it.");
+      }
       int code = serve(config, directory, supervisor, signals, startNanos);
       stop(supervisor);
       return code;

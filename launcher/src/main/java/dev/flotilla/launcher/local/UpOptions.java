@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.options.SetOption;
+import dev.flotilla.launcher.restore.LocalRestore;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ public final class UpOptions {
   private CommandSpec command = CommandSpec.create();
 
   @Mixin private SetOption set = new SetOption();
+  @Mixin LocalRestore restore = new LocalRestore();
 
   @Option(
       names = "--fresh",

@@ -90,6 +90,19 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         Tuning.DEFAULT);
   }
 
+  /** The configuration of a new cluster that waits for a backup with these keyspaces. */
+  public ClusterConfig restoring(String clusterId, Path directory, List<String> keyspaces) {
+    ClusterConfig plain = config(clusterId, directory);
+    List<Group> all = new ArrayList<>(plain.groups());
+    int id = META_ID;
+    for (String name : keyspaces) {
+      if (plain.group(name).isEmpty()) {
+        all.add(new Group(++id, name, GroupKind.MVCC, 0, spread(1)));
+      }
+    }
+    return plain.with(all, plain.nodes()).withBootstrap(false);
+  }
+
   /** The stored cluster in this layout. It keeps its settings, MVCC groups and joined nodes. */
   public ClusterConfig config(Path directory, ClusterConfig stored) {
     List<Group> allGroups = kvGroups();

@@ -1,0 +1,276 @@
+package dev.flotilla.launcher.restore;
+
+import java.nio.file.Files;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.backup.restore.Rebuild;
+import dev.flotilla.backup.restore.RestoreRefusedException;
+import dev.flotilla.backup.restore.RestoreTarget;
+import dev.flotilla.backup.restore.RestoredCluster;
+import dev.flotilla.backup.seed.FounderException;
+import dev.flotilla.backup.seed.Founders;
+import dev.flotilla.backup.seed.GrpcSeedNode;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.launcher.admin.ClusterOptions;
+import dev.flotilla.launcher.backup.BackupFailures;
+import dev.flotilla.launcher.backup.ProgressDisplay;
+import dev.flotilla.launcher.backup.WorkFolder;
+import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.cluster.NewCluster;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.restore.v1.Seed;
+import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.fsm.NoSpaceException;
+import dev.flotilla.raft.fsm.StateStorageException;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.layout.FileLayout;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "restore",
+    description = {
+      "Founds a new cluster on a backup. Run it instead of flotilla init.",
+      "",
+      "Start all nodes first, with empty folders. The cluster file may have other nodes and",
+      "groups than the backup. If the command is interrupted, repeat it. For a cluster on",
+      "this machine, use flotilla up --restore.",
+      "",
+      "Exit code 5 if a node or leader is missing, 78 if the cluster is not empty or does not fit."
+    },
+    footer = {
+      "  flotilla restore /backups -c cluster.yaml --dry-run        shows what the newest cut holds",
+      "  flotilla restore /backups -c cluster.yaml --to 2026-03-01T14:04:00Z",
+      "  flotilla restore s3://backups/shop -c cluster.yaml --key backup.key --to end",
+      "  flotilla restore snapshot.db -c cluster.yaml --open        from etcdctl snapshot save"
+    })
+public final class RestoreCommand implements Callable<Integer> {
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
+  private static final long PAUSE_MILLIS = 50;
+  private static final String REPEAT = "Repeat the command to finish the restore.";
+
+  @Parameters(
+      paramLabel = "TARGET",
+      description = "A folder, s3://BUCKET/PREFIX, or the file of etcdctl snapshot save.")
+  private String target = "";
+
+  @Mixin private ClusterOptions options = new ClusterOptions();
+  @Mixin private RestoreOptions restore = new RestoreOptions();
+
+  @Option(
+      names = "--dry-run",
+      description = "Reads and builds everything, and shows it. Needs no nodes, and changes none.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--open",
+      description = "Accepts a backup without access control: everybody may do everything.")
+  private boolean open;
+
+  @Option(
+      names = "--work-dir",
+      paramLabel = "FOLDER",
+      description =
+          "Where the groups are rebuilt. It needs room for twice the data. Default: the temporary folder.")
+  private @Nullable Path workDirectory;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      defaultValue = "30s",
+      converter = DurationConverter.class,
+      description = "How long to wait for nodes, and then for leaders. Default: ${DEFAULT-VALUE}.")
+  private Duration timeout = Duration.ofSeconds(30);
+
+  /** For {@link LocalRestore}, which needs the answer before it has a cluster file. */
+  @Option(names = "--describe", hidden = true)
+  private boolean describe;
+
+  /** Deleted while a repeated run can still tell that the cluster is this restore's. */
+  @Option(names = "--pending-file", hidden = true)
+  private @Nullable Path pendingFile;
+
+  private final Terminal terminal;
+  private final Map<String, @Nullable Object> document = Json.object();
+
+  public RestoreCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    try {
+      if (describe) {
+        try (RestoreSource source = RestoreSource.open(target, restore)) {
+          terminal.line(
+              Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
+        }
+      } else {
+        run(options.cluster().config());
+      }
+      return ExitCode.DONE;
+    } catch (RestoreRefusedException e) {
+      throw NewCluster.refused(e.getMessage() + ".", e.advice());
+    } catch (FounderException e) {
+      throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", REPEAT, e);
+    } catch (IOException | StateStorageException e) {
+      if (DiskFullException.isCauseOf(e)) {
+        throw CommandFailure.failed(
+            "There is no room to rebuild the groups.",
+            "Name a folder with room for twice the data with --work-dir.",
+            e);
+      }
+      throw BackupFailures.of(e instanceof IOException io ? io : new IOException(e.toString(), e));
+    }
+  }
+
+  private void run(ClusterConfig config) throws IOException, InterruptedException {
+    ClusterState founded = FileLayout.genesis(config).state();
+    try (WorkFolder work = new WorkFolder(workDirectory);
+        RestoreSource source = RestoreSource.open(target, restore)) {
+      Rebuild.requireKeyspaces(source.keyspaces(), founded);
+      document.put("cluster", config.clusterId());
+      document.put("source", source.description());
+      document.put("time", Instant.ofEpochMilli(source.millis()).toString());
+      document.put("dryRun", dryRun);
+      say((dryRun ? "Dry run of " : "Restoring ") + source.description() + ".");
+      if (dryRun) {
+        build(source, founded, work.workspace(), ProgressDisplay.meter(text())).close();
+        options.print(terminal, document, "Nothing was changed.");
+        return;
+      }
+      Map<Integer, GrpcSeedNode> nodes = new TreeMap<>();
+      try (ClusterConnection connection = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
+        for (ClusterConfig.Node node : config.nodes()) {
+          nodes.put(
+              node.id(), new GrpcSeedNode(node.name(), node.grpcAddress(), connection.network()));
+        }
+        try {
+          restore(
+              source,
+              founded,
+              work.workspace(),
+              new NewCluster(config, connection, text(), timeout, options.cluster().argument()),
+              new RestoreTarget(new Founders(Map.copyOf(nodes)), founded));
+        } finally {
+          nodes.values().forEach(GrpcSeedNode::close);
+        }
+      }
+    }
+    options.print(
+        terminal,
+        document,
+        "Cluster %s is restored: %d nodes, groups %s."
+            .formatted(
+                config.clusterId(),
+                config.nodes().size(),
+                ClusterConfig.Group.names(config.groups(), " ")));
+  }
+
+  private void restore(
+      RestoreSource source,
+      ClusterState founded,
+      Workspace workspace,
+      NewCluster cluster,
+      RestoreTarget nodes)
+      throws IOException, InterruptedException {
+    cluster.awaitNodes("restore", _ -> false);
+    Optional<List<Seed>> interrupted = nodes.interrupted();
+    document.put("resumed", interrupted.isPresent());
+    List<Seed> seeds;
+    if (interrupted.isPresent()) {
+      seeds = interrupted.get();
+      String begun = seeds.getFirst().getSource();
+      if (!begun.equals(source.description())) {
+        throw NewCluster.refused(
+            "an interrupted restore has already founded groups on " + begun + ".",
+            "Finish that one with --to, or start the nodes again with empty folders.");
+      }
+      say("An earlier run has sent all groups to the nodes. This one finishes it.");
+    } else {
+      cluster.requireSameClusterFile();
+      ProgressMeter progress = ProgressDisplay.meter(text());
+      try (RestoredCluster built = build(source, founded, workspace, progress)) {
+        if (!built.access().getEnabled() && cluster.config().balancer().access() == null && !open) {
+          throw NewCluster.refused(
+              "the backup has no access control, so everybody who reaches a balancer could do"
+                  + " everything.",
+              "If that is intended, repeat the command with --open.");
+        }
+        seeds = nodes.stage(built.seeds(workspace, source.description()), progress);
+      }
+    }
+    nodes.found(seeds);
+    awaitService(cluster);
+    if (pendingFile != null) {
+      Files.deleteIfExists(pendingFile);
+    }
+    nodes.finish(seeds);
+  }
+
+  private RestoredCluster build(
+      RestoreSource source, ClusterState founded, Workspace workspace, ProgressMeter progress)
+      throws IOException {
+    RestoredCluster built =
+        Rebuild.of(
+            source.replay(workspace, progress),
+            founded,
+            new Rebuild.Options(
+                ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
+                source.millis(),
+                restore.floor,
+                restore.shiftTtl,
+                new SecureRandom().nextLong(1, Long.MAX_VALUE)),
+            workspace,
+            progress);
+    RestoreReport report = new RestoreReport(built);
+    report.lines(terminal).forEach(this::say);
+    document.putAll(report.document());
+    return built;
+  }
+
+  /** Until a node has read {@code meta}, it gives clients the layout of its file. */
+  private void awaitService(NewCluster cluster) throws InterruptedException {
+    List<String> without = cluster.awaitLeaders();
+    if (!without.isEmpty()) {
+      throw CommandFailure.noQuorum(
+          "All groups are founded, but there is no leader yet of %s."
+              .formatted(String.join(", ", without)),
+          REPEAT);
+    }
+    Poller.SYSTEM.until(
+        () ->
+            cluster.cluster().fetchView().nodes().stream()
+                .allMatch(node -> node.status().getLevel() >= Levels.NEWEST),
+        timeout,
+        PAUSE_MILLIS);
+  }
+
+  private Terminal text() {
+    return options.json() ? terminal.withoutText() : terminal;
+  }
+
+  private void say(String line) {
+    text().line(line);
+  }
+}
