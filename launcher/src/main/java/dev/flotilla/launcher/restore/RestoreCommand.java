@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.restore;
 
-import java.nio.file.Files;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.restore.Rebuild;
@@ -25,12 +24,12 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.raft.env.DiskFullException;
-import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.server.layout.FileLayout;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;

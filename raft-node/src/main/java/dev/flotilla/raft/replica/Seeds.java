@@ -260,7 +260,12 @@ public final class Seeds {
     if (!disk.exists(path)) {
       return Optional.empty();
     }
-    ByteBuffer record = DiskFiles.read(disk, path, MAX_RECORD_BYTES);
+    ByteBuffer record;
+    try (DiskFile file = disk.open(path, Disk.OpenMode.READ)) {
+      record = ByteBuffer.allocate((int) Math.min(file.size(), MAX_RECORD_BYTES));
+      file.read(0, record);
+    }
+    record.flip();
     return record.remaining() >= Integer.BYTES
             && record.getInt() == DiskFiles.crc32c(record.duplicate())
         ? Optional.of(Seed.parseFrom(record))

@@ -49,6 +49,23 @@ final class HandshakeTest {
   }
 
   @Test
+  void aNodeFromBeforeARestoreIsRefusedAndAnEmptyOneJoins() throws IOException {
+    Handshake restored = new Handshake(2, 9, "shop");
+    restored.level().joinGenerationsWhile(() -> true);
+    Hello before = handshake.greeting(2);
+    assertThat(restored.accept(before, 1)).isEmpty();
+    assertThat(restored.level().joinGeneration(0xabc)).isTrue();
+    assertThat(restored.isOfOtherGeneration(before)).as("an open stream ends").isTrue();
+    assertThat(restored.accept(before, 1).orElseThrow())
+        .startsWith("node 1 is of generation 0, node 2 of generation abc");
+    assertThat(handshake.accept(restored.greeting(1), 2)).isPresent();
+
+    handshake.level().joinGenerationsWhile(() -> true);
+    assertThat(handshake.accept(restored.greeting(1), 2)).isEmpty();
+    assertThat(restored.accept(handshake.greeting(2), 1)).isEmpty();
+  }
+
+  @Test
   void aNodeLearnsTheLevelFromItsOwnClusterOnly() throws IOException {
     Handshake ahead = new Handshake(2, 9, "shop");
     ahead.level().raiseLevel(3);

@@ -1,0 +1,33 @@
+package dev.flotilla.backup.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.raft.fsm.AppliedPosition;
+import org.junit.jupiter.api.Test;
+
+final class FloorTest {
+  private static final long NOW = 1_800_000_000_000_000L;
+  private static final long SECOND = 1_000_000;
+
+  /** A margin would put the second floor ahead of the clock, and so above the third. */
+  @Test
+  void aBackupOfARestoredClusterAndThenAnOlderOneGiveRisingFloors() {
+    AppliedPosition first = Floor.origin(Floor.of(500, NOW - SECOND, NOW), 7);
+    AppliedPosition second =
+        Floor.origin(
+            Floor.of(first.index() + 500, NOW + SECOND, NOW + 2 * SECOND), first.term() + 3);
+    AppliedPosition third = Floor.origin(Floor.of(500, NOW - SECOND, NOW + 3 * SECOND), 7);
+    assertThat(second.index()).isBetween(first.index() + 100_000, third.index() - 100_000);
+    assertThat(second.term()).isBetween(first.term() + 5, third.term() - 5);
+  }
+
+  @Test
+  void aClockThatCannotStandForLostWritesGivesWayToAMargin() {
+    long imported = 1L << 52;
+    assertThat(Floor.of(imported, NOW, NOW)).isEqualTo(imported + (1L << 32));
+    assertThat(Floor.of(imported, NOW, NOW + SECOND)).isEqualTo(imported + (1L << 32) + SECOND);
+    assertThat(Floor.of(NOW, NOW, NOW - SECOND)).isEqualTo(NOW + (1L << 32));
+    assertThat(Floor.of(500, NOW, SECOND)).isEqualTo(500 + (1L << 32));
+    assertThat(Floor.origin(NOW, 1L << 40).term()).isGreaterThan(1L << 40);
+  }
+}
