@@ -123,12 +123,16 @@ final class BusyClusterIT {
           assertThat(replica.getVotersList()).isEqualTo(first.getVotersList());
           assertThat(replica.getLearnersList()).isEmpty();
         });
-    List<String> steps = cluster.logged("event=placement-step");
-    assertThat(steps).allMatch(line -> line.contains("leader"));
+    List<String> steps =
+        cluster.logged("event=placement-step").stream()
+            .filter(line -> line.contains("result=started"))
+            .toList();
+    assertThat(steps).allMatch(line -> line.contains("rule=leaders "));
     long elections = 0;
     for (ClusterView.Group group : view.groups()) {
       // Leaders are evened out once at the start, and may be again after each election.
-      long moved = steps.stream().filter(line -> line.contains("=" + group.name() + " ")).count();
+      long moved =
+          steps.stream().filter(line -> line.contains(" of " + group.name() + " ")).count();
       long terms = group.term() - FIRST.get(group.name()).getTerm();
       assertThat(moved)
           .as("moves of a leader: %s", steps)

@@ -130,7 +130,7 @@ final class WatchedCluster implements AutoCloseable {
 
   /** As {@code flotilla placement set}. */
   void set(Map<String, String> settings) throws IOException {
-    call("PUT", "/api/placement/settings", Json.MAPPER.writeValueAsString(settings));
+    call("POST", "/api/placement", Json.MAPPER.writeValueAsString(settings));
   }
 
   private String call(String method, String path, String body) throws IOException {
