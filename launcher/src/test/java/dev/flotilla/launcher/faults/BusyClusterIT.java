@@ -19,7 +19,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -34,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * minutes, with the default settings. Otherwise both take seconds, with shorter waits.
  */
 @EnabledOnOs(OS.LINUX)
+@TestMethodOrder(MethodOrderer.MethodName.class)
 @Timeout(value = 1, unit = TimeUnit.DAYS)
 final class BusyClusterIT {
   private static final int MINUTES = Integer.getInteger("flotilla.busy.minutes", 0);
@@ -53,6 +57,7 @@ final class BusyClusterIT {
   static void start() throws IOException {
     System.out.println("logs: " + directory);
     cluster = WatchedCluster.start(directory, 4, List.of("n2, n3, n4", "n1, n3, n4", "n1, n2, n4"));
+    assertThat(cluster.logged("event=node-started")).as("the logs can be read").hasSize(4);
     if (MINUTES == 0) {
       cluster.set(Map.of("degraded-after", "6s", "dead-after", "6s"));
     }
@@ -68,24 +73,25 @@ final class BusyClusterIT {
   }
 
   @Test
-  void fullLoadOnBusyCoresChangesNothing() throws Exception {
+  void fullLoadOnBusyCoresChangesNothing(TestReporter reporter) throws Exception {
     try (TimedWriters writers = new TimedWriters(cluster.balancerAddress, 32, Duration.ZERO)) {
-      watch(writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(MINUTES));
+      watch(reporter, writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(MINUTES));
     }
   }
 
   @Test
-  void nodesThatAreAllEquallySlowChangeNothing() throws Exception {
+  void nodesThatAreAllEquallySlowChangeNothing(TestReporter reporter) throws Exception {
     try (PeriodicStop _ = new PeriodicStop(cluster.ids().stream().map(cluster::node).toList());
         TimedWriters writers = new TimedWriters(cluster.balancerAddress, 4, Duration.ZERO)) {
-      watch(writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(2));
+      watch(reporter, writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(2));
       assertThat(cluster.view(cluster.ids()).nodes())
           .as("the nodes have noticed")
           .allMatch(node -> node.status().getHealth().getPausedShare() > 0.2);
     }
   }
 
-  private static void watch(TimedWriters writers, Duration time) throws InterruptedException {
+  private static void watch(TestReporter reporter, TimedWriters writers, Duration time)
+      throws InterruptedException {
     long end = System.nanoTime() + time.toNanos();
     Map<Integer, HealthSummary> worst = new TreeMap<>();
     BinaryOperator<HealthSummary> lower =
@@ -99,12 +105,15 @@ final class BusyClusterIT {
       String steps = assertNothingChanged(view);
       if (isLast || poll % POLLS_PER_LINE == 0) {
         TimedWriters.Sample sample = writers.take();
-        System.out.printf(
-            "%tT %s; %s; lowest scores %s%n",
-            LocalTime.now(ZoneOffset.UTC),
-            sample,
-            steps,
-            worst.values().stream().map(it -> (it.score() + " " + it.reason()).strip()).toList());
+        reporter.publishEntry(
+            "%tT %s; %s; lowest scores %s"
+                .formatted(
+                    LocalTime.now(ZoneOffset.UTC),
+                    sample,
+                    steps,
+                    worst.values().stream()
+                        .map(it -> (it.score() + " " + it.reason()).strip())
+                        .toList()));
         assertThat(sample.writes()).isPositive();
         worst.clear();
       }

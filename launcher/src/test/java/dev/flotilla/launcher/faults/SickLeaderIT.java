@@ -19,6 +19,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -74,9 +75,10 @@ final class SickLeaderIT {
 
   @Test
   @Order(1)
-  void aLeaderThatLosesPacketsIsReplaced() throws Exception {
+  void aLeaderThatLosesPacketsIsReplaced(TestReporter reporter) throws Exception {
     Namespaces network = namespaces();
     trial(
+        reporter,
         Duration.ofSeconds(45),
         "its network loses packets",
         node -> {
@@ -87,8 +89,9 @@ final class SickLeaderIT {
 
   @Test
   @Order(2)
-  void aLeaderThatIsStoppedMostOfTheTimeIsReplaced() throws Exception {
+  void aLeaderThatIsStoppedMostOfTheTimeIsReplaced(TestReporter reporter) throws Exception {
     trial(
+        reporter,
         Duration.ofSeconds(45),
         "its process is paused",
         node -> new PeriodicStop(List.of(cluster.node(node))));
@@ -96,9 +99,10 @@ final class SickLeaderIT {
 
   @Test
   @Order(3)
-  void aLeaderThatNoBalancerReachesIsReplaced() throws Exception {
+  void aLeaderThatNoBalancerReachesIsReplaced(TestReporter reporter) throws Exception {
     Namespaces network = namespaces();
     trial(
+        reporter,
         Duration.ofSeconds(5),
         "no balancer reaches it",
         node -> {
@@ -112,7 +116,8 @@ final class SickLeaderIT {
     return (Namespaces) cluster.network;
   }
 
-  private static void trial(Duration limit, String cause, Fault fault) throws Exception {
+  private static void trial(TestReporter reporter, Duration limit, String cause, Fault fault)
+      throws Exception {
     Sample healthy = writers.measure(SAMPLE);
     int sick = await().until(() -> cluster.leader("g1", cluster.ids()), Optional::isPresent).get();
     List<Integer> others = cluster.ids().stream().filter(node -> node != sick).toList();
@@ -127,15 +132,20 @@ final class SickLeaderIT {
       await().until(() -> cluster.health(sick).state().equals("degraded"));
       Sample after = writers.measure(SAMPLE);
       List<String> findings = cluster.findings();
-      System.out.printf(
-          "%s: moved after %d ms, writes after %d ms%n  healthy: %s%n  sick: %s%n  after: %s%n  %s%n",
-          cause, took.toMillis(), served.toMillis(), healthy, during, after, findings);
+      reporter.publishEntry(
+          "%s: moved after %d ms, writes after %d ms%n  healthy: %s%n  sick: %s%n  after: %s%n  %s"
+              .formatted(
+                  cause, took.toMillis(), served.toMillis(), healthy, during, after, findings));
 
       assertThat(findings)
           .anyMatch(text -> text.startsWith("n" + sick + ": degraded: " + cause))
           .noneMatch(text -> text.contains("elect"))
           .noneMatch(text -> text.startsWith("n" + sick) && text.contains("disk"));
       assertThat(cluster.leader("g1", others)).as("it has not come back").isPresent();
+      assertThat(cluster.logged("event=node-health node=n" + sick + " state=degraded"))
+          .isNotEmpty();
+      assertThat(cluster.logged("result=started"))
+          .anyMatch(line -> line.contains("leadership of g1 from n" + sick));
       if (LONG) {
         assertThat(took).isLessThanOrEqualTo(limit);
         assertThat(after.p50Millis()).isLessThanOrEqualTo(2 * healthy.p50Millis());
