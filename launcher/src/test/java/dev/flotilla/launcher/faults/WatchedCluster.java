@@ -29,6 +29,7 @@ final class WatchedCluster implements AutoCloseable {
   final ClusterNetwork network;
   final String balancerAddress;
   private final List<ServerProcess> nodes = new ArrayList<>();
+  private final Path logs;
   private final ServerProcess balancer;
   private final SuiteAdmin admin;
 
@@ -38,6 +39,7 @@ final class WatchedCluster implements AutoCloseable {
   private WatchedCluster(Path directory, int size, List<String> groups) throws IOException {
     network = Namespaces.orLoopback(size);
     balancerAddress = "127.0.0.1:" + network.balancerPort();
+    logs = directory.resolve("logs");
     Path config = directory.resolve("flotilla.yaml");
     StringBuilder yaml = new StringBuilder("bootstrap: true\ncluster: " + FaultedCluster.NAME);
     yaml.append(SuiteSecurity.ON ? "\ntls: tls" : "\ninsecure: true");
@@ -149,7 +151,7 @@ final class WatchedCluster implements AutoCloseable {
   List<String> logged(String text) {
     assertThat(nodes).allMatch(ServerProcess::isAlive);
     return nodes.stream()
-        .flatMap(node -> node.printed().lines())
+        .flatMap(node -> HostTools.read(logs.resolve(node.name() + ".log")).lines())
         .filter(line -> line.contains(text))
         .sorted()
         .toList();
