@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Group;
@@ -11,7 +12,9 @@ import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.launcher.topology.Amounts;
 import dev.flotilla.launcher.topology.ChangeDisplay;
+import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
@@ -20,6 +23,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,8 +107,27 @@ public final class ClusterTable {
     if (overview != null) {
       lines.addAll(changes(overview.spareNodes(), overview.progress()));
     }
+    backup().map(ClusterTable::backupLine).ifPresent(lines::add);
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
+  }
+
+  /** From the leader of {@code meta} if it answers, because the labels are its time. */
+  private Optional<BackupStatus> backup() {
+    return rows().stream()
+        .filter(row -> row.member().state() != State.UNREACHABLE)
+        .filter(row -> row.member().node().status().hasBackup())
+        .max(
+            Comparator.comparing(row ->
+                row.group().name().equals(GroupView.META) && row.member().state() == State.LEADER))
+        .map(row -> row.member().node().status().getBackup());
+  }
+
+  static String backupLine(BackupStatus backup) {
+    return backup.hasRestorableAgeMillis()
+        ? "Backups: the newest restorable point is %s old."
+            .formatted(Amounts.seconds(backup.getRestorableAgeMillis() / 1_000))
+        : "Backups: none is complete yet.";
   }
 
   /** Empty when every node has replicas and nothing changes. */
@@ -160,6 +183,9 @@ public final class ClusterTable {
       document.put("progress", overview.progress());
       document.put("spareNodes", overview.spareNodes());
     }
+    backup()
+        .filter(BackupStatus::hasRestorableAgeMillis)
+        .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
     return document;
   }
 

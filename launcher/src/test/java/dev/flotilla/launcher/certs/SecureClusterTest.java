@@ -10,6 +10,11 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.control.source.ClusterSource;
+import dev.flotilla.control.source.GrpcClusterSource;
+import dev.flotilla.control.source.SourceCheckpoint;
+import dev.flotilla.control.source.WriterLease;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Readiness;
 import dev.flotilla.launcher.commands.CommandRun;
@@ -29,6 +34,9 @@ import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
+import dev.flotilla.proto.source.v1.ArchiveProgress;
+import dev.flotilla.proto.source.v1.BackupSourceGrpc;
+import dev.flotilla.proto.source.v1.CutsGrpc;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.HostPort;
@@ -42,6 +50,7 @@ import dev.flotilla.tls.CertificateIdentity.Role;
 import dev.flotilla.tls.Credentials;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -73,6 +82,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -85,22 +95,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SecureClusterTest {
   private static final Duration YEAR = Duration.ofDays(365);
-
-  /** Which roles reach which method of a node; all others are denied. */
-  private static final Map<MethodDescriptor<?, ?>, Set<Role>> EXPECTED =
-      Map.of(
-          PeerGrpc.getMessagesMethod(), Set.of(Role.NODE),
-          PeerGrpc.getBulkMethod(), Set.of(Role.NODE),
-          ControlGrpc.getExchangeMethod(), Set.of(Role.NODE),
-          ClientGrpc.getExchangeMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT),
-          ClientGrpc.getLayoutMethod(),
-              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR),
-          AdminGrpc.getStatusMethod(),
-              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR),
-          AdminGrpc.getTransferLeadershipMethod(), Set.of(Role.BALANCER, Role.ADMIN),
-          AdminGrpc.getChangeMembersMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN),
-          AdminGrpc.getRaiseFormatMethod(), Set.of(Role.BALANCER, Role.ADMIN),
-          AdminGrpc.getBootstrapMethod(), Set.of(Role.BALANCER, Role.ADMIN));
 
   private static final int BASE = FreePorts.base();
 
@@ -215,35 +209,7 @@ class SecureClusterTest {
   /** How a call with an empty message ends; OK when an answer comes. */
   private static <Q, A> Status call(Credentials caller, MethodDescriptor<Q, A> method)
       throws Exception {
-    return call(channel(network.with(caller)), method);
-  }
-
-  private static <Q, A> Status call(ManagedChannel channel, MethodDescriptor<Q, A> method)
-      throws Exception {
-    try {
-      CompletableFuture<Status> end = new CompletableFuture<>();
-      ClientCall<Q, A> call =
-          channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS));
-      call.start(
-          new ClientCall.Listener<>() {
-            @Override
-            public void onMessage(A message) {
-              end.complete(Status.OK);
-            }
-
-            @Override
-            public void onClose(Status status, Metadata trailers) {
-              end.complete(status);
-            }
-          },
-          new Metadata());
-      call.request(1);
-      call.sendMessage(method.parseRequest(new ByteArrayInputStream(new byte[0])));
-      call.halfClose();
-      return end.get(20, TimeUnit.SECONDS);
-    } finally {
-      channel.shutdownNow();
-    }
+    return NodeMethods.call(channel(network.with(caller)), method);
   }
 
   @Test
@@ -252,13 +218,34 @@ class SecureClusterTest {
       String name = role == Role.NODE ? "3" : "x";
       try (Credentials caller =
           holder(new CertificateIdentity(config.clusterId(), role, name), YEAR)) {
-        for (Map.Entry<MethodDescriptor<?, ?>, Set<Role>> row : EXPECTED.entrySet()) {
-          assertThat(call(caller, row.getKey()).getCode() == Status.Code.PERMISSION_DENIED)
-              .as("%s denied to %s", row.getKey().getFullMethodName(), role)
-              .isEqualTo(!row.getValue().contains(role));
-        }
+        NodeMethods.assertReachedAs(role, channel(network.with(caller)));
       }
     }
+  }
+
+  @Test
+  void theBackupCertificateServesAnAgentAndItsUseIsRecorded() throws Exception {
+    CommandRun create = new CommandRun();
+    assertThat(create.run("cert", "create", "backup", "-c", temp.resolve("shop.yaml").toString()))
+        .isZero();
+    try (Credentials agent = Credentials.load(files(certificates.path(), "backup"));
+        GrpcClusterAdmin admin = new GrpcClusterAdmin(network.with(operator));
+        ClusterSource source =
+            new GrpcClusterSource(
+                config.clusterId(), config.grpcAddresses().values(), network.with(agent));
+        WriterLease lease = source.acquire("/backups", "test", Duration.ofMinutes(1));
+        SourceCheckpoint checkpoint = source.checkpoint(config.meta().id(), 1)) {
+      lease.report(
+          ArchiveProgress.newBuilder().setRestorableMillis(source.cut().getLabelMillis()).build());
+      String address = config.node(checkpoint.description().getNode()).grpcAddress();
+      StatusRequest events = StatusRequest.newBuilder().setEventsAfter(0).build();
+      assertThat(admin.status(address, events, Deadline.after(20, TimeUnit.SECONDS)).join())
+          .asString()
+          .contains("take a checkpoint of group", "/backup/backup");
+    }
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> follow("flotilla status ").contains("the newest restorable point is"));
   }
 
   @Test
@@ -495,7 +482,7 @@ class SecureClusterTest {
         assertThat(status(web, HttpRequest.newBuilder(access)))
             .isEqualTo(role == Role.ADMIN ? 200 : 403);
         assertThat(
-                call(channel(network.with(caller), etcd), AuthGrpc.getUserListMethod()).getCode())
+                NodeMethods.call(channel(network.with(caller), etcd), AuthGrpc.getUserListMethod()).getCode())
             .isEqualTo(role == Role.ADMIN ? Status.Code.OK : Status.Code.PERMISSION_DENIED);
       }
     }

@@ -94,15 +94,18 @@ public final class PinnedCheckpoints {
       delete(id);
       throw e;
     }
-    return node.checkpoint(request, folder(id))
-        .thenApplyAsync(taken -> pin(id, taken), files)
-        .whenCompleteAsync(
-            (_, failure) -> {
+    CompletableFuture<OpenedCheckpoint> taken = node.checkpoint(request, folder(id));
+    CompletableFuture<Boolean> onFiles = new CompletableFuture<>();
+    CompletableFuture<OpenedCheckpoint> pinned =
+        onFiles
+            .thenApply(_ -> pin(id, taken.join()))
+            .whenComplete((_, failure) -> {
               if (failure != null) {
                 delete(id);
               }
-            },
-            files);
+            });
+    var _ = taken.whenComplete((_, _) -> files.execute(() -> onFiles.complete(true)));
+    return pinned;
   }
 
   private synchronized long reserve(int group) {

@@ -6,6 +6,7 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.raft.BackupHandler;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.ReplicaSpec;
@@ -266,6 +267,15 @@ final class RuntimeCluster implements AutoCloseable {
       step();
     }
     throw new AssertionError("not within " + millis + " ms: " + what + "\n" + describe());
+  }
+
+  <T> T await(CompletableFuture<T> answer) {
+    await("an answer", answer::isDone);
+    return answer.join();
+  }
+
+  BackupHandler backup(int id) {
+    return nodes.get(id).assembly().backup();
   }
 
   private String describe() {

@@ -25,25 +25,19 @@ final class StatusMeters {
     page.gauge("wal_size_bytes", "The log's size on disk.", status.getWalBytes());
     page.counter("wal_fsyncs", "Fsyncs of the log.", status.getFsyncs());
     status.getReplicasList().forEach(of -> replica(page.with("group", of.getGroupName()), of));
-    if (status.hasBackup()) {
-      backup(page, status.getBackup());
-    }
+    backup(page, status.getBackup());
     return page.text();
   }
 
   private static void backup(MetricsPage page, BackupStatus of) {
-    if (of.hasRestorableAgeMillis()) {
-      page.gauge(
-          "backup_restorable_age_seconds",
-          "Age of the newest point that a backup target can restore.",
-          of.getRestorableAgeMillis() / 1e3);
-    }
-    if (of.hasBackupAgeMillis()) {
-      page.gauge(
-          "backup_age_seconds",
-          "Age of the newest complete backup.",
-          of.getBackupAgeMillis() / 1e3);
-    }
+    page.gauge(
+        "backup_restorable_age_seconds",
+        "Age of the newest point that a backup target can restore; +Inf without one.",
+        of.hasRestorableAgeMillis() ? of.getRestorableAgeMillis() / 1e3 : Double.POSITIVE_INFINITY);
+    page.gauge(
+        "backup_age_seconds",
+        "Age of the newest complete backup; +Inf without one.",
+        of.hasBackupAgeMillis() ? of.getBackupAgeMillis() / 1e3 : Double.POSITIVE_INFINITY);
     page.gauge(
         "backup_continuous", "Whether backup run should be archiving the log.", of.getContinuous());
     page.gauge("backup_gaps", "Gaps in the archived log since its agent started.", of.getGaps());
