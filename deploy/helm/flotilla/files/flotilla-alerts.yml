@@ -186,6 +186,29 @@ groups:
             {{ $labels.group }} keeps {{ $value | humanize }} revisions. Its history grows until it is compacted.
           runbook_url: docs/runbook.md#flotillahistorylong
 
+      # Nodes report this, so it also fires when no agent runs. Only replicas of meta count, because they know its time.
+      # The age is +Inf until the first backup is complete.
+      - alert: FlotillaBackupOld
+        expr: |
+          min by (job) (
+            flotilla_backup_restorable_age_seconds
+            and on (instance) (flotilla_raft_has_leader{group="meta"} == 1)
+          ) > 300
+          and on (job) (
+            max by (job) (flotilla_backup_continuous) == 1
+            or
+            min by (job) (flotilla_backup_restorable_age_seconds) > 2 * 86400 < +Inf
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The backups of {{ $labels.job }} are out of date.
+          description: >-
+            The newest restorable point of {{ $labels.job }} is {{ $value | humanizeDuration }} old. A loss of the cluster would lose all
+            later writes.
+          runbook_url: docs/runbook.md#flotillabackupold
+
   - name: flotilla-traffic
     rules:
       # 5m equals the window, so one short outage does not fire. A failover causes no failures, because requests wait for

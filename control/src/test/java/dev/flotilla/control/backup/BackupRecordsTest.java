@@ -61,7 +61,8 @@ final class BackupRecordsTest {
   void anExpiredLeaseThatNobodyTookIsRenewedButAReleasedOneIsNot() {
     apply(step(STEP_ACQUIRE, 1));
     nowMillis += 10 * TTL;
-    assertThat(apply(step(STEP_RENEW, 1)).getWriter().getExpiresAtMillis()).isEqualTo(nowMillis + TTL);
+    assertThat(apply(step(STEP_RENEW, 1)).getWriter().getExpiresAtMillis())
+        .isEqualTo(nowMillis + TTL);
     assertThat(apply(step(STEP_RELEASE, 1)).getKeepLogMillis()).isZero();
     assertRefused(step(STEP_RENEW, 1), "has passed");
     apply(step(STEP_ACQUIRE, 2));

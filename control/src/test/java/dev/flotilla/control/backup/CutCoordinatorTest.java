@@ -123,7 +123,9 @@ final class CutCoordinatorTest implements CutCalls {
     Cut cut = attempt(cluster.state).join();
     assertThat(steps).containsExactly("hold 1", "hold 2", "release 1", "release 2");
     assertThat(cut.getLabelMillis()).isEqualTo(1_000_000L + META);
-    assertThat(cut.getGroupsList()).extracting(CutGroup::getName).containsExactly("g1", "g2", "meta");
+    assertThat(cut.getGroupsList())
+        .extracting(CutGroup::getName)
+        .containsExactly("g1", "g2", "meta");
     assertThat(cut.getGroups(1).getIndex()).isEqualTo(20);
     assertThat(cut.getGroups(1).getStateHash()).isEqualTo(-2);
   }

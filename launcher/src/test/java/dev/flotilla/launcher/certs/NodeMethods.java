@@ -1,93 +1,26 @@
 package dev.flotilla.launcher.certs;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.assertj.core.api.Assertions.fail;
-import static org.awaitility.Awaitility.await;
-import com.google.protobuf.ByteString;
-import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.client.FlotillaClientBuilder;
-import dev.flotilla.client.NotAppliedException;
-import dev.flotilla.control.cluster.GrpcClusterAdmin;
-import dev.flotilla.control.source.ClusterSource;
-import dev.flotilla.control.source.GrpcClusterSource;
-import dev.flotilla.control.source.SourceCheckpoint;
-import dev.flotilla.control.source.WriterLease;
-import dev.flotilla.launcher.cluster.JvmCluster;
-import dev.flotilla.launcher.cluster.Readiness;
-import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.data.HttpApi;
-import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+
 import dev.flotilla.proto.admin.v1.AdminGrpc;
-import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
-import dev.flotilla.proto.client.v1.LayoutRequest;
-import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.control.v1.ControlGrpc;
-import dev.flotilla.proto.etcd.v3.AuthGrpc;
-import dev.flotilla.proto.etcd.v3.KVGrpc;
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.proto.raft.v1.Hello;
-import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
-import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CutsGrpc;
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.ClusterYaml;
-import dev.flotilla.server.config.HostPort;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
-import dev.flotilla.testing.FreePorts;
-import dev.flotilla.tls.CertificateFiles;
-import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
-import dev.flotilla.tls.Credentials;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
-import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.cert.X509Certificate;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The gRPC methods of a node, and who may call them. */
 final class NodeMethods {
@@ -115,25 +48,28 @@ final class NodeMethods {
           BackupSourceGrpc.getReadLogMethod(), Set.of(Role.BACKUP, Role.ADMIN),
           BackupSourceGrpc.getReadRecordMethod(), Set.of(Role.BACKUP, Role.ADMIN),
           BackupSourceGrpc.getUpdateRecordMethod(), Set.of(Role.BACKUP, Role.ADMIN),
-          BackupSourceGrpc.getOpenCheckpointMethod(), Set.of(Role.BACKUP, Role.ADMIN, Role.BALANCER),
-          BackupSourceGrpc.getDigestCheckpointMethod(), Set.of(Role.BACKUP, Role.ADMIN, Role.BALANCER),
-          BackupSourceGrpc.getReadCheckpointMethod(), Set.of(Role.BACKUP, Role.ADMIN, Role.BALANCER));
+          BackupSourceGrpc.getOpenCheckpointMethod(),
+              Set.of(Role.BACKUP, Role.ADMIN, Role.BALANCER),
+          BackupSourceGrpc.getDigestCheckpointMethod(),
+              Set.of(Role.BACKUP, Role.ADMIN, Role.BALANCER),
+          BackupSourceGrpc.getReadCheckpointMethod(),
+              Set.of(Role.BACKUP, Role.ADMIN, Role.BALANCER));
 
   private NodeMethods() {}
 
   /** Calls each method, and closes the channel. */
   static void assertReachedAs(Role role, ManagedChannel channel) throws Exception {
-        try {
-          for (var table : List.of(EXPECTED, EXPECTED_FOR_BACKUPS)) {
-            for (Map.Entry<MethodDescriptor<?, ?>, Set<Role>> row : table.entrySet()) {
-              assertThat(callOn(channel, row.getKey()).getCode() == Status.Code.PERMISSION_DENIED)
-                  .as("%s denied to %s", row.getKey().getFullMethodName(), role)
-                  .isEqualTo(!row.getValue().contains(role));
-            }
-          }
-        } finally {
-          channel.shutdownNow();
+    try {
+      for (var table : List.of(EXPECTED, EXPECTED_FOR_BACKUPS)) {
+        for (Map.Entry<MethodDescriptor<?, ?>, Set<Role>> row : table.entrySet()) {
+          assertThat(callOn(channel, row.getKey()).getCode() == Status.Code.PERMISSION_DENIED)
+              .as("%s denied to %s", row.getKey().getFullMethodName(), role)
+              .isEqualTo(!row.getValue().contains(role));
         }
+      }
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   static <Q, A> Status call(ManagedChannel channel, MethodDescriptor<Q, A> method)
@@ -147,26 +83,25 @@ final class NodeMethods {
 
   private static <Q, A> Status callOn(ManagedChannel channel, MethodDescriptor<Q, A> method)
       throws Exception {
-      CompletableFuture<Status> end = new CompletableFuture<>();
-      ClientCall<Q, A> call =
-          channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS));
-      call.start(
-          new ClientCall.Listener<>() {
-            @Override
-            public void onMessage(A message) {
-              end.complete(Status.OK);
-            }
+    CompletableFuture<Status> end = new CompletableFuture<>();
+    ClientCall<Q, A> call =
+        channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS));
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(A message) {
+            end.complete(Status.OK);
+          }
 
-            @Override
-            public void onClose(Status status, Metadata trailers) {
-              end.complete(status);
-            }
-          },
-          new Metadata());
-      call.request(1);
-      call.sendMessage(method.parseRequest(new ByteArrayInputStream(new byte[0])));
-      call.halfClose();
-      return end.get(20, TimeUnit.SECONDS);
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+          }
+        },
+        new Metadata());
+    call.request(1);
+    call.sendMessage(method.parseRequest(new ByteArrayInputStream(new byte[0])));
+    call.halfClose();
+    return end.get(20, TimeUnit.SECONDS);
   }
-
 }

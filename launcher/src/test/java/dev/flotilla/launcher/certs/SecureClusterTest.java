@@ -27,7 +27,6 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.ReplyBatch;
-import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
@@ -35,8 +34,6 @@ import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
-import dev.flotilla.proto.source.v1.BackupSourceGrpc;
-import dev.flotilla.proto.source.v1.CutsGrpc;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.HostPort;
@@ -48,18 +45,14 @@ import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
 import dev.flotilla.tls.Credentials;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -73,7 +66,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -225,9 +217,8 @@ class SecureClusterTest {
 
   @Test
   void theBackupCertificateServesAnAgentAndItsUseIsRecorded() throws Exception {
-    CommandRun create = new CommandRun();
-    assertThat(create.run("cert", "create", "backup", "-c", temp.resolve("shop.yaml").toString()))
-        .isZero();
+    String file = temp.resolve("shop.yaml").toString();
+    assertThat(new CommandRun().run("cert", "create", "backup", "-c", file)).isZero();
     try (Credentials agent = Credentials.load(files(certificates.path(), "backup"));
         GrpcClusterAdmin admin = new GrpcClusterAdmin(network.with(operator));
         ClusterSource source =
@@ -235,16 +226,14 @@ class SecureClusterTest {
                 config.clusterId(), config.grpcAddresses().values(), network.with(agent));
         WriterLease lease = source.acquire("/backups", "test", Duration.ofMinutes(1));
         SourceCheckpoint checkpoint = source.checkpoint(config.meta().id(), 1)) {
-      lease.report(
-          ArchiveProgress.newBuilder().setRestorableMillis(source.cut().getLabelMillis()).build());
+      long label = source.cut().getLabelMillis();
+      lease.report(ArchiveProgress.newBuilder().setRestorableMillis(label).build());
       String address = config.node(checkpoint.description().getNode()).grpcAddress();
       StatusRequest events = StatusRequest.newBuilder().setEventsAfter(0).build();
-      assertThat(admin.status(address, events, Deadline.after(20, TimeUnit.SECONDS)).join())
-          .asString()
+      assertThat(admin.status(address, events, Deadline.after(9, TimeUnit.SECONDS)).join() + "")
           .contains("take a checkpoint of group", "/backup/backup");
     }
-    Awaitility.await()
-        .atMost(Duration.ofMinutes(1))
+    Awaitility.waitAtMost(Duration.ofMinutes(1))
         .until(() -> follow("flotilla status ").contains("the newest restorable point is"));
   }
 
@@ -482,7 +471,8 @@ class SecureClusterTest {
         assertThat(status(web, HttpRequest.newBuilder(access)))
             .isEqualTo(role == Role.ADMIN ? 200 : 403);
         assertThat(
-                NodeMethods.call(channel(network.with(caller), etcd), AuthGrpc.getUserListMethod()).getCode())
+                NodeMethods.call(channel(network.with(caller), etcd), AuthGrpc.getUserListMethod())
+                    .getCode())
             .isEqualTo(role == Role.ADMIN ? Status.Code.OK : Status.Code.PERMISSION_DENIED);
       }
     }

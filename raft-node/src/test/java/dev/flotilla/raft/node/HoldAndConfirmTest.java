@@ -153,7 +153,11 @@ final class HoldAndConfirmTest {
     long write = cluster.command(leader, "set a 3");
     cluster.step();
     cluster.await(
-        cluster.nodes.get(leader).assembly().transferLeadership(TransferLeadershipRequest.getDefaultInstance()));
+        cluster
+            .nodes
+            .get(leader)
+            .assembly()
+            .transferLeadership(TransferLeadershipRequest.getDefaultInstance()));
     cluster.step();
     Reply reply = cluster.client.reply(write);
     assertThat(reply.getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);

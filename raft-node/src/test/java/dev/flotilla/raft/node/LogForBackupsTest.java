@@ -41,7 +41,11 @@ final class LogForBackupsTest {
 
   private LogPage read(int node, long from, int maxBytes) {
     ReadLogRequest request =
-        ReadLogRequest.newBuilder().setGroup(GROUP).setFromIndex(from).setMaxBytes(maxBytes).build();
+        ReadLogRequest.newBuilder()
+            .setGroup(GROUP)
+            .setFromIndex(from)
+            .setMaxBytes(maxBytes)
+            .build();
     return cluster.await(cluster.backup(node).readLog(request));
   }
 

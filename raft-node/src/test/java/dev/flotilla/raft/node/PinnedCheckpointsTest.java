@@ -36,7 +36,11 @@ final class PinnedCheckpointsTest {
 
   private PinnedCheckpoints checkpoints() throws IOException {
     NodeEnvironment env =
-        new NodeEnvironment(clock, disk, new MemoryNetwork(clock, new SeededStreams(1).stream("net")).port(1), new SeededStreams(1));
+        new NodeEnvironment(
+            clock,
+            disk,
+            new MemoryNetwork(clock, new SeededStreams(1).stream("net")).port(1),
+            new SeededStreams(1));
     return new PinnedCheckpoints(cluster.backup(1), env, MIN_FREE, Runnable::run);
   }
 
@@ -127,7 +131,8 @@ final class PinnedCheckpointsTest {
             whole.toBuilder().setOffset(Long.MAX_VALUE),
             whole.toBuilder().setLength(-1),
             whole.toBuilder().setName("../" + whole.getName()))) {
-      assertThatThrownBy(() -> checkpoints.read(wrong.build())).hasMessageContaining("within a file");
+      assertThatThrownBy(() -> checkpoints.read(wrong.build()))
+          .hasMessageContaining("within a file");
     }
   }
 }

@@ -232,7 +232,9 @@ final class BackupSourceTest {
       assertThat(status(node).getBackup().getRestorableAgeMillis())
           .isBetween(3_590_000L, 3_900_000L);
     }
-    assertThat(StatusMeters.scrape(status(1))).containsPattern("flotilla_backup_restorable_age_seconds\\S* 3[5-9]\\d\\d").containsPattern("flotilla_backup_age_seconds\\S* \\+Inf");
+    assertThat(StatusMeters.scrape(status(1)))
+        .containsPattern("flotilla_backup_restorable_age_seconds\\S* 3[5-9]\\d\\d")
+        .containsPattern("flotilla_backup_age_seconds\\S* \\+Inf");
   }
 
   @Test
