@@ -177,9 +177,9 @@ final class HealthTracker {
       }
     });
     candidates.sort(
-        Comparator.comparing((Integer node) -> urgency(node, settings))
+        Comparator.comparingInt((Integer node) -> urgency(node, settings))
             .thenComparing(node -> !isMarked(node, state))
-            .thenComparing(node -> scores.of(node).value()));
+            .thenComparingInt(node -> scores.of(node).value()));
     Set<Integer> degraded = new TreeSet<>();
     for (int node : candidates) {
       degraded.add(node);

@@ -29,9 +29,11 @@ final class HeartbeatSender {
    * @param ranNanos for how long the process has run since the last call
    */
   void collect(Map<Integer, String> targets, long ranNanos) {
-    for (int node : List.copyOf(links.keySet())) {
-      if (!links.get(node).address().equals(targets.get(node))) {
-        links.remove(node).close();
+    for (var each = links.entrySet().iterator(); each.hasNext(); ) {
+      Map.Entry<Integer, HeartbeatLink> link = each.next();
+      if (!link.getValue().address().equals(targets.get(link.getKey()))) {
+        link.getValue().close();
+        each.remove();
       }
     }
     links.values().forEach(link -> link.collect(ranNanos));

@@ -56,7 +56,9 @@ final class BusyClusterIT {
   @BeforeAll
   static void start() throws IOException {
     System.out.println("logs: " + directory);
-    cluster = WatchedCluster.start(directory, 4, List.of("n2, n3, n4", "n1, n3, n4", "n1, n2, n4"));
+    // With meta on the nodes of g1 the replicas are even, so the planner has none to move.
+    List<String> groups = List.of("n1, n2, n3", "n1, n2, n4", "n1, n3, n4", "n2, n3, n4");
+    cluster = WatchedCluster.start(directory, 4, groups);
     assertThat(cluster.logged("event=node-started")).as("the logs can be read").hasSize(4);
     if (MINUTES == 0) {
       cluster.set(Map.of("degraded-after", "6s", "dead-after", "6s"));
