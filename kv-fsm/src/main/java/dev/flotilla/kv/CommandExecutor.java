@@ -175,7 +175,7 @@ final class CommandExecutor {
       return invalid("the key is empty");
     }
     int slot = Slots.of(key.toByteArray());
-    state.countRequest();
+    state.countRequest(slot);
     if (!state.serves(slot)) {
       return withEpoch(state.refusal(slot));
     }

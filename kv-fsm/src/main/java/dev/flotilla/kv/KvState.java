@@ -22,6 +22,7 @@ final class KvState extends ReplicatedState {
   private Transfers transfers = Transfers.NONE;
   private @Nullable Exporter exporter;
   private long requests;
+  private final SlotSampler sampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
     super(engine);
@@ -151,6 +152,16 @@ final class KvState extends ReplicatedState {
   /** Counts a client's request, so that a move can tell whether it competes with clients. */
   void countRequest() {
     requests++;
+  }
+
+  /** The same for a request for one key. */
+  void countRequest(int slot) {
+    countRequest();
+    sampler.count(slot);
+  }
+
+  SlotSampler sampler() {
+    return sampler;
   }
 
   long requests() {

@@ -35,6 +35,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final CommandExecutor commands;
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
+  private final SlotSampler sampler;
   private volatile KvStats stats;
 
   /** Loads the state from the engine. Closing the state machine closes the engine. */
@@ -48,6 +49,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes) {
     super(engine, opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES)));
     this.options = options;
+    sampler = state().sampler();
     sessions = new SessionTable(state(), expiry(), () -> state().slotTable().settings());
     keyValues = new KeyValues(state(), expiry());
     commands =
@@ -156,6 +158,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** Metrics as of the last apply; may be called from any thread. */
   public KvStats stats() {
     return stats;
+  }
+
+  /** The busiest slot since the previous call; may be called from any thread. */
+  public SlotSampler.Busiest takeBusiestSlot() {
+    return sampler.take();
   }
 
   private byte[] genesis() {

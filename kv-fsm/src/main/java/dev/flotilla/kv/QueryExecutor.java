@@ -91,7 +91,7 @@ final class QueryExecutor {
     }
     int slot = Slots.of(key.toByteArray());
     QueryResult.Builder result = result(state, Status.STATUS_OK, nowMillis);
-    state.countRequest();
+    state.countRequest(slot);
     if (!state.serves(slot)) {
       return result.setStatus(state.refusal(slot)).build();
     }

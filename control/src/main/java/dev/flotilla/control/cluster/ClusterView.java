@@ -99,7 +99,8 @@ public record ClusterView(
         Overview.of(state, reports(), atMillis));
   }
 
-  private NodeReports reports() {
+  /** The status of the nodes that answer. */
+  public NodeReports reports() {
     SortedMap<Integer, NodeStatus> answers = new TreeMap<>();
     nodes.stream().filter(Node::answers).forEach(node -> answers.put(node.id(), node.status()));
     return new NodeReports(answers);

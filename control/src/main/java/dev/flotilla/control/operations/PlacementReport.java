@@ -57,6 +57,11 @@ public record PlacementReport(
       String waitsFor,
       long seconds) {}
 
+  /** Without a change. */
+  public static PlacementReport of(ClusterState state, NodeReports reports, long nowMillis) {
+    return of(state, reports, nowMillis, new ChangeResult("", false, false, 0, 0, 0, List.of()));
+  }
+
   /** The planner remembers nothing, so this is the driver's plan for the same reports. */
   static PlacementReport of(
       ClusterState state, NodeReports reports, long nowMillis, ChangeResult change) {

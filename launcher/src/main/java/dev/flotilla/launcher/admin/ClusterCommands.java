@@ -2,6 +2,7 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.data.ClientOptions;
@@ -119,6 +120,17 @@ public interface ClusterCommands {
                   .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                   .readValue(status.path("progress"))));
     }
+    status
+        .path("hotSlots")
+        .forEach(hot ->
+            lines.add(
+                terminal()
+                    .yellow(
+                        Json.MAPPER
+                            .readerFor(HotSlot.class)
+                            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                            .<HotSlot>readValue(hot)
+                            .text())));
     status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
     lines.add(
         leaderless.isEmpty()

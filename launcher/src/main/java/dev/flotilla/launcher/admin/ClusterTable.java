@@ -8,6 +8,7 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
@@ -108,6 +109,7 @@ public final class ClusterTable {
       lines.addAll(changes(overview.spareNodes(), overview.progress()));
     }
     backup().map(ClusterTable::backupLine).ifPresent(lines::add);
+    HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
   }
@@ -186,6 +188,7 @@ public final class ClusterTable {
     backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
+    document.put("hotSlots", HotSlot.in(view));
     return document;
   }
 

@@ -183,6 +183,17 @@ class SecureClusterTest {
     assertThat(follow("flotilla get ")).isEqualTo("hello\n");
   }
 
+  /** As the unit {@code flotilla-restart@} does, on a machine without the admin key. */
+  @Test
+  void aNodeTakesItsTurnToRestartWithItsOwnCertificate() {
+    String file = temp.resolve("shop.yaml").toString();
+    for (String step : List.of("begin", "cancel")) {
+      CommandRun run = new CommandRun();
+      assertThat(run.run("restart", step, "n2", "--as", "n2", "-c", file)).as(run::err).isZero();
+      assertThat(run.err()).isEmpty();
+    }
+  }
+
   private static Credentials holder(CertificateIdentity identity, Duration lifetime)
       throws IOException {
     String name = identity.role() + "-" + identity.name() + "-" + identity.cluster();

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.launcher.SuiteSecurity;
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +16,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -96,14 +100,20 @@ final class DashboardIT {
     private volatile boolean ends;
 
     Visitors(HttpApi client) {
-      thread = Thread.ofVirtual().start(() -> run(client));
+      this(i -> {
+        client.write("session/" + i % 200, bytes("value " + i));
+        client.read("session/" + i % 200);
+      });
     }
 
-    private void run(HttpApi client) {
+    Visitors(IntConsumer visit) {
+      thread = Thread.ofVirtual().start(() -> run(visit));
+    }
+
+    private void run(IntConsumer visit) {
       for (int i = 0; !ends; i++) {
         try {
-          client.write("session/" + i % 200, bytes("value " + i));
-          client.read("session/" + i % 200);
+          visit.accept(i);
         } catch (RuntimeException e) {
           // A group has no leader at the moment; that is what is being looked at.
         }
@@ -178,6 +188,9 @@ final class DashboardIT {
   @Order(1)
   void aHealthyClusterLooksHealthy() throws IOException {
     visitors = new Visitors(client());
+    HttpApi reader = client();
+    List<Visitors> crowd =
+        Stream.generate(() -> new Visitors(_ -> reader.read("popular"))).limit(4).toList();
     await(() -> attribute(find("connection"), "data-state").equals("live"));
     await(DashboardIT::isWell);
     assertThat(browser.findElements(test("group-card")))
@@ -192,6 +205,15 @@ final class DashboardIT {
     // Half a minute of charts would be nicer to look at; a few points are enough to see that they
     // draw.
     await(() -> chartPoints() >= 6);
+    try {
+      String hot = "Slot " + Slots.of(bytes("popular")) + " is hot";
+      await(() -> find("hot-slot").getText().startsWith(hot));
+      assertThat(client().send("GET", "/api/status").document().path("hotSlots")).hasSize(1);
+    } finally {
+      crowd.forEach(Visitors::close);
+    }
+    assertThat(browser.findElements(test("node-row"))).hasSize(9);
+    assertThat(find("backup").getText()).isEqualTo("none");
     assertThat(logErrors()).isEmpty();
     for (String theme : List.of("dark", "light")) {
       await(() -> {
@@ -310,8 +332,86 @@ final class DashboardIT {
     picture("2-new-leader");
   }
 
+  /** The planner of this cluster is paused, so the repair waits. */
   @Test
   @Order(6)
+  void aDeadNodeIsShownWithTheRepairThatWaits() throws IOException {
+    await(() -> attribute(find("node-row"), "data-health").equals("suspect"));
+    String dead = attribute(find("node-row"), "data-node");
+    assertThat(find("nodes-summary").getText()).contains("1 suspect");
+
+    operate("/api/placement", Map.of("dead-after", "2s"));
+    await(() -> attribute(find("node-row"), "data-health").equals("dead"));
+    await(() -> browser.findElement(By.id("steps")).getText().contains(dead + " is dead"));
+    assertThat(find("step").getText()).startsWith("waiting").contains("placement is paused");
+
+    operate("/api/nodes/" + dead + "/pause", Map.of());
+    await(() -> find("node-row").getText().contains("dead, paused"));
+    assertThat(Accessibility.tooFaint(browser)).as("contrast of nodes and steps").isEmpty();
+    browser.executeScript("document.getElementById('nodes').scrollIntoView()");
+    picture("2-dead-node");
+    operate("/api/nodes/" + dead + "/resume", Map.of());
+    operate("/api/placement", Map.of("dead-after", "10m"));
+  }
+
+  private static void operate(String path, Map<String, String> body) {
+    HttpApi.Response response =
+        new HttpApi(URI.create("http://" + cluster.balancer()), TIMEOUT).post(path, body);
+    assertThat(response.status()).as(response.detail()).isEqualTo(200);
+  }
+
+  @Test
+  @Order(2)
+  void theAgeOfTheNewestBackupIsShown(@TempDir Path target) {
+    CommandRun run = new CommandRun();
+    String data = cluster.directory().toString();
+    assertThat(run.run("backup", "create", target.toString(), "--no-encryption", "-c", data))
+        .as(run::err)
+        .isZero();
+
+    await(() -> find("backup").getText().startsWith("restorable to "));
+  }
+
+  /** States that this cluster never has. They are drawn and read before the next real snapshot. */
+  @Test
+  @Order(2)
+  void aDegradedNodeARunningStepAndALateBackupAreShown() {
+    Object shown =
+        browser.executeScript(
+            """
+            const raw = {
+              nodes: [{ name: 'a', health: 'healthy' },
+                { name: 'b', health: 'degraded', score: 20, reason: 'it loses packets', orders: ['restarting'] }],
+              placement: { available: true, moreSteps: 2,
+                steps: [{ state: 'running', seconds: 75, action: 'move g1', reason: 'b is full' }] },
+              backup: { continuous: true, restorableAgeMillis: 300000 },
+            };
+            const files = ['state', 'nodes', 'placement', 'header'].map((name) => import(`/ui/${name}.js`));
+            return Promise.all(files).then(([state, nodes, placement, header]) => {
+              const snapshot = state.normalise(raw);
+              nodes.NodesView.prototype.update(snapshot);
+              placement.PlacementView.prototype.update(snapshot);
+              header.HeaderView.prototype.describe(snapshot);
+              return ['node-rows', 'placement-note', 'steps', 'backup']
+                .map((id) => document.getElementById(id).textContent).join();
+            });
+            """);
+
+    assertThat(String.valueOf(shown))
+        .startsWith("b")
+        .containsSubsequence(
+            "degraded, restarting",
+            "20",
+            "it loses packets",
+            "2 more steps",
+            "running for 1 m 15 s",
+            "move g1",
+            "b is full",
+            "late: restorable to 5 m ago");
+  }
+
+  @Test
+  @Order(7)
   void aGroupWithoutQuorumIsUnmistakable() throws IOException {
     String leader = attribute(card("g1"), "data-leader");
     press(leader, "kill");
@@ -345,7 +445,7 @@ final class DashboardIT {
   }
 
   @Test
-  @Order(7)
+  @Order(8)
   void aLeaderStepsDownFromThePage() {
     await(DashboardIT::isWell);
     String old = attribute(card("g2"), "data-leader");
@@ -359,7 +459,7 @@ final class DashboardIT {
   }
 
   @Test
-  @Order(8)
+  @Order(9)
   void aRunningNodeIsStartedAgain() throws IOException {
     await(DashboardIT::isWell);
     String leader = attribute(card("g3"), "data-leader");
@@ -379,7 +479,7 @@ final class DashboardIT {
   }
 
   @Test
-  @Order(9)
+  @Order(10)
   void withThirtyGroupsSharesMoveAndChartsAndKeysStayOnTheFirstScreen() throws IOException {
     await(DashboardIT::isWell);
     click(find("groups-expand"));
@@ -420,7 +520,7 @@ final class DashboardIT {
   }
 
   @Test
-  @Order(10)
+  @Order(11)
   void aNarrowWindowHoldsEverythingWithoutScrollingSideways() throws IOException {
     // A window of the browser is at least 500 wide, a phone is not.
     browser.executeCdpCommand(
@@ -435,7 +535,7 @@ final class DashboardIT {
   }
 
   @Test
-  @Order(11)
+  @Order(12)
   void withoutABalancerThePageSaysThatItIsOld() throws IOException {
     cluster.killBalancer();
     await(() -> !attribute(find("connection"), "data-state").equals("live"));

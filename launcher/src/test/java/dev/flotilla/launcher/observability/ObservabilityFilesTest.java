@@ -185,11 +185,15 @@ class ObservabilityFilesTest {
   }
 
   @Test
-  void thereAreFourDashboardsThatLeadToEachOther() throws IOException {
+  void thereAreFiveDashboardsThatLeadToEachOther() throws IOException {
     List<Dashboard> dashboards = Dashboards.all();
     assertThat(dashboards.stream().map(Dashboard::uid))
         .containsExactly(
-            "flotilla-elections", "flotilla-overview", "flotilla-replication", "flotilla-writes");
+            "flotilla-elections",
+            "flotilla-maintenance",
+            "flotilla-overview",
+            "flotilla-replication",
+            "flotilla-writes");
     for (Dashboard dashboard : dashboards) {
       assertThat(dashboard.file().getFileName()).hasToString(dashboard.uid() + ".json");
       assertThat(dashboard.json().path("schemaVersion").asInt()).isGreaterThanOrEqualTo(39);

@@ -10,6 +10,7 @@ import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -45,6 +46,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
                     snapshot.cluster(),
                     group)));
     addProgress(json, snapshot.cluster());
+    MaintenanceJson.addTo(json, snapshot);
+    json.set("hotSlots", JsonBody.of(HotSlot.in(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     Diagnosis diagnosis = snapshot.diagnosis();
     json.put("conclusion", diagnosis.conclusion())

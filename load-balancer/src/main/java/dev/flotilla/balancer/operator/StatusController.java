@@ -6,6 +6,7 @@ import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.slot.Slots;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.charset.StandardCharsets;
@@ -52,6 +53,7 @@ public final class StatusController {
         .groups()
         .forEach(group -> groups.add(DashboardJson.addWanted(group(group), cluster, group)));
     DashboardJson.addProgress(json, cluster);
+    json.set("hotSlots", JsonBody.of(HotSlot.in(cluster)));
     json.set("findings", DashboardJson.findings(cluster.diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {

@@ -10,7 +10,10 @@ import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.control.v1.Restart;
+import dev.flotilla.proto.level.Levels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -82,8 +85,18 @@ public final class ClusterWatch implements AutoCloseable {
     this.audit = audit;
   }
 
-  /** The cluster, and this balancer's traffic, at one moment. */
-  public record Snapshot(ClusterView cluster, Diagnosis diagnosis, Traffic traffic) {}
+  /**
+   * The cluster, and this balancer's traffic, at one moment.
+   *
+   * @param placement null while nobody watches, below level 4, and until {@code meta} has been read
+   * @param restarting the node that a rolling restart has taken; 0 = none
+   */
+  public record Snapshot(
+      ClusterView cluster,
+      Diagnosis diagnosis,
+      Traffic traffic,
+      @Nullable PlacementReport placement,
+      int restarting) {}
 
   /** Passes each view to the listener too. There is one listener, set before the start. */
   public void onView(Consumer<ClusterView> listener) {
@@ -253,8 +266,12 @@ public final class ClusterWatch implements AutoCloseable {
             });
   }
 
-  private synchronized long pauseNanos() {
-    return watchers.isEmpty() ? IDLE_INTERVAL_NANOS : INTERVAL_NANOS;
+  private synchronized boolean isWatched() {
+    return !watchers.isEmpty();
+  }
+
+  private long pauseNanos() {
+    return isWatched() ? INTERVAL_NANOS : IDLE_INTERVAL_NANOS;
   }
 
   private void pollIfLatest(long pollNumber) {
@@ -268,9 +285,16 @@ public final class ClusterWatch implements AutoCloseable {
 
   private void publish(ClusterView cluster) {
     Diagnosis diagnosis = cluster.diagnosis();
+    ClusterState known = state;
+    PlacementReport placement =
+        known != null && known.level() >= Levels.V0_3 && isWatched()
+            ? PlacementReport.of(known, cluster.reports(), cluster.atMillis())
+            : null;
+    int restarting =
+        known == null ? 0 : known.restart(cluster.atMillis()).map(Restart::getNode).orElse(0);
     List<ClusterEvent> seenHere = new ArrayList<>();
     synchronized (this) {
-      Snapshot snapshot = new Snapshot(cluster, diagnosis, traffic.get());
+      Snapshot snapshot = new Snapshot(cluster, diagnosis, traffic.get(), placement, restarting);
       for (ClusterEvent event : cluster.events()) {
         if (feed.add(event) && event.kind().isObservedExternally()) {
           seenHere.add(event);

@@ -2,7 +2,7 @@
 
 import { announce } from './dialogs.js';
 import { byId, setAttr, setIcon, setText, show } from './dom.js';
-import { clock, integer, micros, NONE, rate } from './format.js';
+import { clock, integer, micros, millis, NONE, rate } from './format.js';
 import { totalRate } from './state.js';
 import { connectionWord, oldDataSentence, shownVerdict } from './verdict.js';
 
@@ -18,6 +18,21 @@ export function totalsLine(balancer) {
     `${rate(balancer.retries)} retries/s`,
     `${integer(balancer.inFlight)} in flight`,
   ].join(' · ');
+}
+
+/** Beyond this, a log that should be archived all the time is late. */
+const LATE_ARCHIVE_MILLIS = 60_000;
+
+/** The age of the newest point that a backup can restore, and whether that is too old. Pure. */
+export function backupLook(backup) {
+  if (backup === null) {
+    return { text: 'none', late: false };
+  }
+  const age = backup.restorableAgeMillis;
+  return {
+    text: age === null ? 'none yet' : `restorable to ${millis(age)} ago`,
+    late: backup.continuous && (age === null || age > LATE_ARCHIVE_MILLIS),
+  };
 }
 
 export class HeaderView {
@@ -66,6 +81,9 @@ export class HeaderView {
     setText(byId('version'), snapshot.version ?? NONE);
     show(byId('chaos-on'), snapshot.chaos);
     show(byId('insecure'), snapshot.insecure);
+    const backup = backupLook(snapshot.backup);
+    setText(byId('backup'), backup.late ? `late: ${backup.text}` : backup.text);
+    setAttr(byId('backup'), 'data-mark', backup.late ? 'warn' : null);
     const grafana = byId('grafana');
     show(grafana, snapshot.grafana !== null);
     setAttr(grafana, 'href', snapshot.grafana ?? '#');

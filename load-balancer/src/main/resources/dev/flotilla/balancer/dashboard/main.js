@@ -13,6 +13,8 @@ import { KeyList } from './keylist.js';
 import { KeyEditor } from './keys.js';
 import { LocateView } from './locate.js';
 import { startLogIn } from './login.js';
+import { NodesView } from './nodes.js';
+import { PlacementView } from './placement.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
 import { State } from './state.js';
@@ -24,6 +26,8 @@ const header = new HeaderView();
 const feed = new FeedView();
 const advice = new AdviceView();
 const shares = new SharesView();
+const nodes = new NodesView();
+const placement = new PlacementView();
 
 let charts = null;
 const nextTheme = startTheme(byId('theme-toggle'), () => charts?.repaint());
@@ -79,6 +83,8 @@ function drawAll() {
     draw('advice', () => advice.update(snapshot));
     draw('shares', () => shares.update(snapshot));
     draw('groups', () => groups.update(state));
+    draw('nodes', () => nodes.update(snapshot));
+    draw('placement', () => placement.update(snapshot));
     draw('locate', () => locate.update(state));
     draw('charts', () => charts.update(state));
   }

@@ -30,6 +30,13 @@ export function progressText({ slotsTotal, slotsLeft, bytesLeft, secondsLeft, lo
   return parts.join(' · ');
 }
 
+/** The busiest hot slot, and how many others there are. Pure. */
+export function hotSlotText([{ slot, group, share, requestsPerSecond }, ...others]) {
+  const more = others.length === 0 ? '' : ` More in ${list(others.map((each) => each.group))}.`;
+  const load = `${Math.round(100 * share)} % of the requests to ${group}, about ${integer(requestsPerSecond)} per second`;
+  return `Slot ${slot} is hot: it takes ${load}.${more}`;
+}
+
 function trend({ slots, wantedSlots }) {
   if (wantedSlots === slots) {
     return null;
@@ -59,7 +66,9 @@ function drawBar(bar, groups, slotsOf) {
 }
 
 export class SharesView {
-  update({ groups, progress }) {
+  update({ groups, progress, hotSlots }) {
+    show(byId('hot-slot'), hotSlots.length > 0);
+    setText(byId('hot-slot'), hotSlots.length > 0 ? hotSlotText(hotSlots) : '');
     drawBar(byId('shares-now'), groups, (group) => group.slots);
     show(byId('shares-wanted-row'), groups.some((group) => trend(group) !== null));
     drawBar(byId('shares-wanted'), groups, (group) => group.wantedSlots);

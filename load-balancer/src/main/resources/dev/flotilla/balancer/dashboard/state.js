@@ -15,6 +15,8 @@ const MAX_POINTS = 2 * HISTORY_SECONDS;
 const MAX_GROUPS = 1024;
 const MAX_MEMBERS = 64;
 const MAX_FINDINGS = 100;
+const MAX_NODES = 4096;
+const MAX_STEPS = 100;
 
 const ROLES = new Set([
   'LEADER',
@@ -127,6 +129,65 @@ function progress(raw) {
   };
 }
 
+function node(raw) {
+  const from = object(raw);
+  return {
+    name: text(from.name) ?? '?',
+    address: text(from.address),
+    zone: text(from.zone),
+    answers: from.answers === true,
+    health: text(from.health) ?? 'unknown',
+    score: number(from.score),
+    reason: text(from.reason),
+    orders: texts(from.orders),
+    groups: texts(from.groups),
+    leaders: number(from.leaders),
+    diskFreeBytes: number(from.diskFreeBytes),
+  };
+}
+
+function step(raw) {
+  const from = object(raw);
+  return {
+    state: text(from.state) ?? 'waiting',
+    action: text(from.action) ?? '?',
+    reason: text(from.reason) ?? '?',
+    waitsFor: text(from.waitsFor) ?? '?',
+    seconds: number(from.seconds),
+  };
+}
+
+/** The planner's steps; null while they are not known. */
+function placement(raw) {
+  if (raw === null || typeof raw !== 'object') {
+    return null;
+  }
+  return {
+    available: raw.available === true,
+    paused: raw.paused === true,
+    steps: array(raw.steps, MAX_STEPS).map(step),
+    moreSteps: number(raw.moreSteps) ?? 0,
+  };
+}
+
+function hotSlot(raw) {
+  const from = object(raw);
+  return {
+    group: text(from.group) ?? '?',
+    slot: number(from.slot) ?? 0,
+    share: number(from.share) ?? 0,
+    requestsPerSecond: number(from.requestsPerSecond),
+  };
+}
+
+/** Null when the cluster knows of no backup. */
+function backup(raw) {
+  if (raw === null || typeof raw !== 'object') {
+    return null;
+  }
+  return { restorableAgeMillis: number(raw.restorableAgeMillis), continuous: raw.continuous === true };
+}
+
 function finding(raw, at) {
   const from = object(raw);
   return {
@@ -163,6 +224,10 @@ export function normalise(raw) {
     ringEpoch: number(from.ringEpoch),
     progress: progress(from.progress),
     spareNodes: texts(from.spareNodes),
+    nodes: array(from.nodes, MAX_NODES).map(node),
+    placement: placement(from.placement),
+    hotSlots: array(from.hotSlots, MAX_GROUPS).map(hotSlot),
+    backup: backup(from.backup),
     chaos: from.chaos === true,
     insecure: from.insecure === true,
     grafana: safeLink(from.grafana),

@@ -483,6 +483,17 @@ paths:
                   clusterSize: {type: integer}
                   progress: {$ref: "#/components/schemas/Progress"}
                   spareNodes: {type: array, items: {type: string}, description: "Nodes without a replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
+                  hotSlots:
+                    type: array
+                    description: Slots that take a fifth or more of a busy group's requests, the busiest first.
+                    items:
+                      title: HotSlot
+                      type: object
+                      properties:
+                        group: {type: string}
+                        slot: {type: integer}
+                        share: {type: number, description: "Of the group's requests for keys, from 0 to 1."}
+                        requestsPerSecond: {type: integer, format: int64, description: To the slot. An estimate.}
                   findings:
                     type: array
                     description: What is wrong and what to do, the most severe first. Empty when all is well.

@@ -25,25 +25,38 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final ThreadTimer timer;
   private final GrpcHeartbeats heartbeats;
   private final HealthReporter reporter;
+  private final HotSlotDetector hotSlots;
 
   NodeHealthSource(
-      ClusterConfig.Node self, LayoutFollower layout, NodeMetrics metrics, Network network) {
+      ClusterConfig.Node self,
+      LayoutFollower layout,
+      NodeMetrics metrics,
+      StateMachines machines,
+      Network network) {
     timer = new ThreadTimer(self.name() + "-health");
     heartbeats = new GrpcHeartbeats(network);
+    RouterEnvironment environment =
+        new RouterEnvironment(System::nanoTime, timer, new SplittableRandom());
+    hotSlots = new HotSlotDetector(machines::takeBusiestSlots, environment);
     reporter =
         new HealthReporter(
             self.id(),
             layout::state,
             new Counters(metrics),
             heartbeats,
-            new RouterEnvironment(System::nanoTime, timer, new SplittableRandom()),
+            environment,
             HealthSettings.DEFAULT);
     reporter.start();
+    hotSlots.start();
   }
 
   @Override
   public Optional<HealthReport> report() {
-    return Optional.of(reporter.report());
+    return Optional.of(reporter.report().toBuilder().addAllHotSlots(hotSlots.hot()).build());
+  }
+
+  HotSlotDetector hotSlots() {
+    return hotSlots;
   }
 
   @Override

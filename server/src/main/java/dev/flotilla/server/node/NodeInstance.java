@@ -128,7 +128,8 @@ public final class NodeInstance {
                   node,
                   folder.level(),
                   seed -> groups.of(seed, layout.current())));
-      health = cleanup.add(new NodeHealthSource(self, layout, node.metrics(), network));
+      health =
+          cleanup.add(new NodeHealthSource(self, layout, node.metrics(), stateMachines, network));
       long reserveBytes = config.tuning().limits().diskReserveBytes();
       backups = cleanup.add(new NodeBackups(node.handler(), env, reserveBytes, layout::state));
       recovery = cleanup.add(new RecoveryService(node, disk, layout::state));

@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.mvcc.MvccStateMachine;
@@ -134,6 +135,9 @@ record NodeMeters(
           "state_read_steps",
           "Records and deletion markers that reads of the state have passed.",
           usage.readSteps());
+    }
+    if (machines.current(id) instanceof KvStateMachine) {
+      health.hotSlots().addTo(page, id);
     }
     if (machines.current(id) instanceof MvccStateMachine mvcc) {
       page.gauge(

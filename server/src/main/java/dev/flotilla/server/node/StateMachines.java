@@ -4,6 +4,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.SlotSampler;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
@@ -17,6 +18,8 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Tuning;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -84,6 +87,17 @@ final class StateMachines {
   /** A group's state machine, for its statistics; null before it is opened. */
   @Nullable StateMachine current(int group) {
     return open.get(group);
+  }
+
+  /** The busiest slot of each group with slots since the previous call, by the group's id. */
+  SortedMap<Integer, SlotSampler.Busiest> takeBusiestSlots() {
+    SortedMap<Integer, SlotSampler.Busiest> busiest = new TreeMap<>();
+    open.forEach((group, machine) -> {
+      if (machine instanceof KvStateMachine kv) {
+        busiest.put(group, kv.takeBusiestSlot());
+      }
+    });
+    return busiest;
   }
 
   /** The group's replica is deleted. */

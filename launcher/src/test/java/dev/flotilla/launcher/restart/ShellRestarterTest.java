@@ -1,0 +1,72 @@
+package dev.flotilla.launcher.restart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ShellRestarterTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @TempDir Path temp;
+
+  private static Node node(String name, String address) {
+    return new Node(1, name, address, true, 0, "", NodeStatus.getDefaultInstance());
+  }
+
+  private static void run(String command, Duration timeout) throws InterruptedException {
+    new ShellRestarter(command, timeout).restart(node("n1", "db1.example:7001"), () -> {});
+  }
+
+  @Test
+  void theCommandGetsTheNameAndTheHostAndNoInput() throws InterruptedException {
+    run("cat; echo {node} {host} {node} > " + temp.resolve("ran"), PATIENCE);
+
+    assertThat(temp.resolve("ran")).hasContent("n1 db1.example n1");
+  }
+
+  @Test
+  void aFailureShowsTheEndOfTheOutput() {
+    assertThatThrownBy(() -> run("seq 5000; echo no unit {node} >&2; exit 3", PATIENCE))
+        .hasMessageContaining("exit code 3")
+        .hasMessageEndingWith("5000\nno unit n1")
+        .hasMessageNotContaining("\n1000\n");
+  }
+
+  @Test
+  void aCommandThatHangsIsEnded() {
+    assertThatThrownBy(() -> run(": {node}; exec sleep 60", Duration.ofMillis(1)))
+        .hasMessageContaining("did not end in time");
+  }
+
+  @Test
+  void aNameThatMeansSomethingToAShellIsRefused() {
+    ShellRestarter shell = new ShellRestarter("echo {node} {host}", PATIENCE);
+
+    assertThat(shell.commandFor(node("n1", "[::1]:7001"))).isEqualTo("echo n1 ::1");
+    assertThatThrownBy(() -> shell.commandFor(node("n1;x", "h:1"))).hasMessageContaining("{node}");
+    assertThatThrownBy(() -> shell.commandFor(node("n1", "-h:1"))).hasMessageContaining("{host}");
+  }
+
+  @Test
+  void misuseIsRefusedBeforeAnyNodeIsAsked() {
+    String file = temp.resolve("absent.yaml").toString();
+    assertUsage("--rolling", "restart", "-c", file);
+    assertUsage("--exec", "restart", "--rolling", "-c", file);
+    assertUsage("{node} or {host}", "restart", "--rolling", "-c", file, "--exec", "true");
+    assertUsage("Options go after", "restart", "--timeout", "1s", "begin", "n1", "-c", file);
+  }
+
+  private static void assertUsage(String advice, String... arguments) {
+    CommandRun run = new CommandRun();
+    assertThat(run.run(arguments)).as(run::err).isEqualTo(ExitCode.USAGE);
+    assertThat(run.err()).contains(advice);
+  }
+}

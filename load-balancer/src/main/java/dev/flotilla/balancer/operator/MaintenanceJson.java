@@ -1,0 +1,91 @@
+package dev.flotilla.balancer.operator;
+
+import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.health.HealthSummary;
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.proto.admin.v1.BackupStatus;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.level.Levels;
+import java.util.Comparator;
+import java.util.List;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The dashboard's data on the nodes' health, the planner's steps and the backups. */
+final class MaintenanceJson {
+  /** They are sent every second, and the most urgent come first. */
+  private static final int MAX_STEPS = 20;
+
+  private MaintenanceJson() {}
+
+  static void addTo(ObjectNode json, Snapshot snapshot) {
+    Overview overview = snapshot.cluster().overview();
+    PlacementReport placement = snapshot.placement();
+    if (overview != null) {
+      ArrayNode nodes = json.putArray("nodes");
+      overview.nodes().forEach(node -> nodes.add(node(node, node.id() == snapshot.restarting())));
+      if (placement != null) {
+        json.set("placement", placement(placement));
+      } else if (overview.level() < Levels.V0_3) {
+        json.putObject("placement").put("available", false);
+      }
+    }
+    addBackup(json, snapshot.cluster());
+  }
+
+  private static ObjectNode node(Overview.Node node, boolean restarts) {
+    ObjectNode json =
+        JsonBody.object()
+            .put("name", node.name())
+            .put("address", node.address())
+            .put("zone", node.zone())
+            .put("answers", node.answers())
+            .put("leaders", node.leaders())
+            .put("diskFreeBytes", node.diskFreeBytes());
+    node.groups().forEach(json.putArray("groups")::add);
+    HealthSummary health = node.health();
+    if (health != null) {
+      json.put("health", health.state())
+          .put("score", health.score())
+          .put("reason", health.reason());
+    }
+    ArrayNode orders = json.putArray("orders");
+    if (!node.state().equals("active")) {
+      orders.add(node.state());
+    }
+    if (restarts) {
+      orders.add("restarting");
+    }
+    return json;
+  }
+
+  private static ObjectNode placement(PlacementReport report) {
+    List<PlacementReport.Step> shown = report.steps().stream().limit(MAX_STEPS).toList();
+    ObjectNode json =
+        JsonBody.object()
+            .put("available", true)
+            .put("paused", report.paused())
+            .put("moreSteps", report.moreSteps() + report.steps().size() - shown.size());
+    json.set("steps", JsonBody.of(shown));
+    return json;
+  }
+
+  /** Every node follows the records of backups. The one with the newest point knows most. */
+  private static void addBackup(ObjectNode json, ClusterView cluster) {
+    cluster.reports().nodes().values().stream()
+        .filter(NodeStatus::hasBackup)
+        .map(NodeStatus::getBackup)
+        .max(Comparator.comparingLong(BackupStatus::getRestorableMillis))
+        .ifPresent(backup ->
+            json.putObject("backup")
+                .put("continuous", backup.getContinuous())
+                .put(
+                    "restorableAgeMillis",
+                    backup.hasRestorableAgeMillis()
+                        ? Long.valueOf(backup.getRestorableAgeMillis())
+                        : null));
+  }
+}

@@ -1,0 +1,88 @@
+// The table of nodes with their health, and its summary in the page's header.
+
+import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
+import { integer, list, NONE, size } from './format.js';
+
+/** Worst first. Any other state counts as a warning. */
+const LEVEL = { dead: 'bad', suspect: 'bad', degraded: 'warn', healthy: 'ok' };
+const LEVELS = ['bad', 'warn', 'ok'];
+
+/** More rows would make the page slow. The worst nodes come first, so they are always shown. */
+const MAX_ROWS = 100;
+
+const COLUMNS = [
+  ['Node', 'node'],
+  ['Zone', 'part'],
+  ['State', 'part'],
+  ['Score', 'number'],
+  ['Replicas', 'number'],
+  ['Leads', 'number'],
+  ['Disk free', 'number'],
+  ['Reason', 'problem'],
+];
+
+function levelOf(node) {
+  return LEVEL[node.health] ?? 'warn';
+}
+
+/** The node's health, and what an operator has ordered for it. Pure. */
+export function stateWords({ health, orders }) {
+  return [health, ...orders].join(', ');
+}
+
+/** As in "7 healthy, 1 suspect, 1 paused". Pure. */
+export function nodesSummary(nodes) {
+  const counts = new Map();
+  for (const word of [...nodes.map((node) => node.health), ...nodes.flatMap((node) => node.orders)]) {
+    counts.set(word, (counts.get(word) ?? 0) + 1);
+  }
+  return [...counts].map(([word, number]) => `${number} ${word}`).join(', ');
+}
+
+function row({ name }) {
+  const mark = icon('ok');
+  const words = h('span');
+  const address = h('span', { class: 'node-address' });
+  const [, zone, state, score, replicas, leads, disk, reason] = COLUMNS.map(([label, kind]) =>
+    h('td', { role: 'cell', class: kind, 'data-label': label }),
+  );
+  state.append(h('span', { class: 'role' }, mark, words));
+  const head = h('th', { scope: 'row', role: 'rowheader', class: 'node' }, h('span', { class: 'node-name', text: name }), address);
+  const root = h('tr', { role: 'row', 'data-testid': 'node-row', 'data-node': name }, head, zone, state, score, replicas, leads, disk, reason);
+
+  function update(now) {
+    setAttr(root, 'data-level', levelOf(now));
+    setAttr(root, 'data-health', now.health);
+    setIcon(mark, levelOf(now));
+    setText(words, stateWords(now));
+    setText(address, now.address ?? '');
+    setText(zone, now.zone ?? NONE);
+    setText(score, integer(now.score));
+    setText(replicas, integer(now.groups.length));
+    setAttr(replicas, 'title', list(now.groups, 12));
+    setText(leads, now.answers ? integer(now.leaders) : NONE);
+    setText(disk, now.answers ? size(now.diskFreeBytes) : NONE);
+    setText(reason, now.reason ?? '');
+    setAttr(reason, 'data-empty', now.reason === null ? 'yes' : null);
+  }
+
+  return { root, update };
+}
+
+export class NodesView {
+  constructor() {
+    byId('node-titles').append(...COLUMNS.map(([text, kind]) => h('th', { scope: 'col', role: 'columnheader', class: kind, text })));
+  }
+
+  update({ nodes }) {
+    const rank = (node) => 2 * LEVELS.indexOf(levelOf(node)) + (node.orders.length > 0 ? 0 : 1);
+    const sorted = nodes.toSorted((a, b) => rank(a) - rank(b));
+    reconcile(byId('node-rows'), sorted.slice(0, MAX_ROWS), (node) => node.name, row);
+    show(byId('node-table'), nodes.length > 0);
+    const hidden = nodes.length > MAX_ROWS ? `The first ${MAX_ROWS} of ${nodes.length}; flotilla nodes lists all.` : '';
+    setText(byId('nodes-note'), nodes.length === 0 ? 'Not known until the group meta answers.' : hidden);
+    const summary = byId('nodes-summary');
+    setText(summary, nodes.length === 0 ? NONE : nodesSummary(nodes));
+    setAttr(summary, 'data-mark', sorted.length === 0 || levelOf(sorted[0]) === 'ok' ? null : levelOf(sorted[0]));
+  }
+}

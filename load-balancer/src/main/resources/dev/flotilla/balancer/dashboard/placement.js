@@ -1,0 +1,47 @@
+// What the planner does and waits for, each step with its reason.
+
+import { byId, h, icon, reconcile, setAttr, setIcon, setText } from './dom.js';
+import { count, seconds } from './format.js';
+
+/** What is to be said about the plan as a whole. Pure. */
+export function placementNote(placement) {
+  if (placement === null) {
+    return 'Not known until the group meta answers.';
+  }
+  if (!placement.available) {
+    return 'The cluster repairs and balances itself after flotilla upgrade finalize.';
+  }
+  const { paused, steps, moreSteps } = placement;
+  return [
+    paused ? 'Paused until flotilla placement resume.' : null,
+    steps.length === 0 ? 'Nothing needs to move.' : null,
+    moreSteps > 0 ? `flotilla placement lists ${count(moreSteps, 'more step')}.` : null,
+  ].filter((part) => part !== null).join(' ');
+}
+
+function item() {
+  const mark = icon('candidate');
+  const state = h('strong', { class: 'step-state' });
+  const action = h('span');
+  const why = h('span', { class: 'step-why' });
+  const root = h('li', { class: 'step', 'data-testid': 'step' }, mark, h('span', {}, state, action), why);
+
+  function update(step) {
+    const waits = step.state === 'waiting';
+    setAttr(root, 'data-state', step.state);
+    setIcon(mark, waits ? 'unknown' : 'candidate');
+    setText(state, step.state === 'running' ? `running for ${seconds(step.seconds)}` : step.state);
+    setText(action, step.action);
+    setText(why, `Why: ${step.reason}.${waits ? ` Waits: ${step.waitsFor}.` : ''}`);
+  }
+
+  return { root, update };
+}
+
+export class PlacementView {
+  update({ placement }) {
+    setText(byId('placement-note'), placementNote(placement));
+    setAttr(byId('placement-note'), 'data-mark', placement?.paused ? 'warn' : null);
+    reconcile(byId('steps'), placement?.steps ?? [], (step) => step.action, item);
+  }
+}

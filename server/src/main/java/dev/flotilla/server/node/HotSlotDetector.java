@@ -1,0 +1,86 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.kv.SlotSampler;
+import dev.flotilla.proto.health.v1.HotSlotReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Decides every few seconds which slots of a node's replicas are hot. */
+final class HotSlotDetector {
+  static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Below this, no slot is a problem, and there are too few samples to tell. */
+  private static final double MIN_REQUESTS_PER_SECOND = 100;
+
+  private static final double MIN_SHARE = 0.2;
+
+  private final Supplier<Map<Integer, SlotSampler.Busiest>> samples;
+  private final RouterEnvironment environment;
+  private volatile List<HotSlotReport> hot = List.of();
+
+  /**
+   * @param samples by group, since the previous call
+   */
+  HotSlotDetector(
+      Supplier<Map<Integer, SlotSampler.Busiest>> samples, RouterEnvironment environment) {
+    this.samples = samples;
+    this.environment = environment;
+  }
+
+  /** Runs until the timer is closed. */
+  void start() {
+    long startNanos = environment.ticker().nanoTime();
+    var _ =
+        environment
+            .timer()
+            .after(
+                WINDOW_NANOS,
+                () -> {
+                  judge((environment.ticker().nanoTime() - startNanos) / 1e9);
+                  start();
+                });
+  }
+
+  private void judge(double seconds) {
+    List<HotSlotReport> found = new ArrayList<>();
+    samples
+        .get()
+        .forEach((group, busiest) -> {
+          double rate = busiest.requests() / seconds;
+          if (rate >= MIN_REQUESTS_PER_SECOND && busiest.share() >= MIN_SHARE) {
+            found.add(
+                HotSlotReport.newBuilder()
+                    .setGroup(group)
+                    .setSlot(busiest.slot())
+                    .setShare((float) busiest.share())
+                    .setGroupRequestsPerSecond((float) rate)
+                    .build());
+          }
+        });
+    hot = List.copyOf(found);
+  }
+
+  /** Those of the last window. May be called from any thread. */
+  List<HotSlotReport> hot() {
+    return hot;
+  }
+
+  /**
+   * @param page of one group with slots
+   */
+  void addTo(MetricsPage page, int group) {
+    HotSlotReport slot = hot.stream().filter(it -> it.getGroup() == group).findFirst().orElse(null);
+    page.gauge(
+        "kv_hot_slot",
+        "The number of the group's hot slot; -1 without one.",
+        slot == null ? -1 : slot.getSlot());
+    page.gauge(
+        "kv_hot_slot_ratio",
+        "Share of the replica's requests that go to its hot slot; 0 without one.",
+        slot == null ? 0 : slot.getShare());
+  }
+}
