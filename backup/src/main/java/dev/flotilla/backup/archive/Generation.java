@@ -1,12 +1,14 @@
 package dev.flotilla.backup.archive;
 
 import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.ChainExtent;
 import dev.flotilla.proto.archive.v1.Inventory;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +24,7 @@ import java.util.stream.Stream;
  * @param inventory the default instance when it cannot be read
  * @param backups those with a readable manifest, oldest first
  * @param chains by name, which sorts them by age
- * @param objects everything in the generation's folder
+ * @param objects everything in the generation's folder, by name
  * @param problems with the inventory and the manifests
  */
 public record Generation(
@@ -45,6 +47,14 @@ public record Generation(
   /** The ids of all backups, also of those whose manifest is missing or damaged. */
   public SortedSet<String> backupIds() {
     return GenerationReader.backupIds(name, inventory, objects);
+  }
+
+  /** Whether the listing has every object that a backup names. */
+  public boolean hasObjectsOf(BackupManifest backup) {
+    Comparator<Target.Listed> byName = Comparator.comparing(Target.Listed::name);
+    return ManifestObjects.objects(backup).stream()
+        .map(object -> new Target.Listed(ObjectNames.objects(name) + object.getName(), 0))
+        .allMatch(object -> Collections.binarySearch(objects, object, byName) >= 0);
   }
 
   /** The last round of a chain that the inventory knows; 0 = none. */

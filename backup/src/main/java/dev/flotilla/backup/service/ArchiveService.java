@@ -198,9 +198,7 @@ public final class ArchiveService {
     if (clock.nanoTime() - pruneAtNanos >= 0) {
       pruneAtNanos = clock.nanoTime() + settings.pruneEvery().toNanos();
       prune();
-      new SegmentMerger(session)
-          .merge()
-          .forEach(damage -> log.accept(String.valueOf(damage.getMessage())));
+      mergeAndCheck(end.chain());
     }
     if (state.isBackupDue(end, settings.backupEvery())) {
       try {
@@ -224,6 +222,28 @@ public final class ArchiveService {
     }
     if (!plan.unreadable().isEmpty()) {
       log.accept("nothing is pruned while these manifests cannot be read: " + plan.unreadable());
+    }
+  }
+
+  /**
+   * Objects may be lost in the target. Unless a new backup follows, the log after them is useless.
+   */
+  private void mergeAndCheck(String chain) throws IOException {
+    Generation found = session.read();
+    List<SegmentName> damaged = new SegmentMerger(session).merge(found);
+    damaged.forEach(segment -> log.accept(segment.object() + " is damaged"));
+    boolean restorable =
+        found.backups().stream()
+            .filter(
+                backup -> backup.getChain().equals(chain) && found.missingAfter(backup).isEmpty())
+            .filter(backup ->
+                damaged.stream()
+                    .noneMatch(
+                        it -> it.chain().equals(chain) && it.last() >= backup.getNextSequence()))
+            .anyMatch(found::hasObjectsOf);
+    if (!restorable && state.hasBackup(chain)) {
+      state.forgetBackup();
+      gap("the target has lost objects");
     }
   }
 

@@ -65,6 +65,10 @@ final class ArchiveState {
     held = from;
   }
 
+  synchronized void forgetBackup() {
+    backupChain = "";
+  }
+
   synchronized boolean hasBackup(String chain) {
     return chain.equals(backupChain);
   }

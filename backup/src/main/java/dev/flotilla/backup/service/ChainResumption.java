@@ -8,6 +8,7 @@ import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.proto.archive.v1.LogSegment;
+import dev.flotilla.proto.source.v1.ArchiveProgress;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -51,8 +52,11 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
       return new ChainResumption(null, chain, "the end of the archived log is missing");
     }
     // The cluster's own record is replicated, so it goes back when its nodes' folders do.
-    if (session.earlierProgress().getRestorableMillis()
-        < found.newestMillis() - RestorableRange.MAX_CUT_DISTANCE_MILLIS) {
+    ArchiveProgress known = session.earlierProgress();
+    boolean killedAtFirstBackup = known.getRestorableMillis() == 0 && known.getArchivedCount() > 0;
+    if (!killedAtFirstBackup
+        && known.getRestorableMillis()
+            < found.newestMillis() - RestorableRange.MAX_CUT_DISTANCE_MILLIS) {
       return new ChainResumption(
           null, chain, "the cluster does not know the archive's newest cuts");
     }

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * What to delete from a generation, in the order of the fields.
@@ -40,15 +39,7 @@ public record RetentionPlan(
    */
   static RetentionPlan keepingFrom(Generation found, long horizonMillis, String liveChain) {
     SortedSet<String> expired = new TreeSet<>();
-    Set<String> present =
-        found.objects().stream().map(Target.Listed::name).collect(Collectors.toSet());
-    String folder = ObjectNames.objects(found.name());
-    List<BackupManifest> complete =
-        found.backups().stream()
-            .filter(backup ->
-                ManifestObjects.objects(backup).stream()
-                    .allMatch(it -> present.contains(folder + it.getName())))
-            .toList();
+    List<BackupManifest> complete = found.backups().stream().filter(found::hasObjectsOf).toList();
     if (!complete.isEmpty()) {
       expired.addAll(found.backupIds().headSet(ObjectNames.backupId(horizonMillis)));
       expired.removeIf(id -> id.compareTo(complete.getLast().getId()) >= 0);

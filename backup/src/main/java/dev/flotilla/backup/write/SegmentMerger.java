@@ -1,6 +1,6 @@
 package dev.flotilla.backup.write;
 
-import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.LogChainListing;
 import dev.flotilla.backup.archive.RestorableRange;
 import dev.flotilla.backup.archive.StoredSegment;
@@ -10,6 +10,7 @@ import dev.flotilla.proto.archive.v1.LogSegment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Merges small segments: one every five seconds would be six million objects a year. A merged
@@ -23,22 +24,15 @@ public final class SegmentMerger {
     this.session = session;
   }
 
-  /** Returns the damage that it has met and left as it is. */
-  public List<ArchiveException> merge() throws IOException {
-    List<ArchiveException> damage = new ArrayList<>();
-    for (LogChainListing chain : session.read().chains().values()) {
+  /** Returns the segments that it has found damaged, and left as they are. */
+  public List<SegmentName> merge(Generation found) throws IOException {
+    List<SegmentName> damaged = new ArrayList<>();
+    for (LogChainListing chain : found.chains().values()) {
       for (List<SegmentName> run : runs(chain.segments())) {
-        try {
-          merge(run);
-        } catch (ArchiveException e) {
-          if (!e.concernsOneObject()) {
-            throw e;
-          }
-          damage.add(e);
-        }
+        mergeAround(damaged, run);
       }
     }
-    return damage;
+    return damaged;
   }
 
   /** A merged name shows only its first and last cut, so no gap may lie between them. */
@@ -70,23 +64,51 @@ public final class SegmentMerger {
     return runs.stream().filter(found -> found.size() > 1).toList();
   }
 
-  private void merge(List<SegmentName> run) throws IOException {
-    Archive archive = session.archive();
+  private void mergeAround(List<SegmentName> damaged, List<SegmentName> run) throws IOException {
+    List<SegmentName> names = new ArrayList<>();
     LogSegment.Builder merged = LogSegment.newBuilder();
-    archive
+    session
+        .archive()
         .work()
         .forEach(
             run,
-            name -> archive.store().get(name.object(), LogSegment.parser()),
-            (_, segment) -> merged.clearEnds().mergeFrom(segment));
-    SegmentName first = run.getFirst();
-    SegmentName name =
-        SegmentName.of(
-            first.generation(),
-            first.chain(),
-            first.first(),
-            run.getLast().last(),
-            merged.getCutsList());
-    session.put(name.object(), merged.build().toByteArray());
+            this::read,
+            (name, segment) -> {
+              if (segment.isPresent()) {
+                names.add(name);
+                merged.clearEnds().mergeFrom(segment.get());
+              } else {
+                damaged.add(name);
+                store(names, merged.build());
+                names.clear();
+                merged.clear();
+              }
+            });
+    store(names, merged.build());
+  }
+
+  private Optional<LogSegment> read(SegmentName name) throws ArchiveException {
+    try {
+      return Optional.of(session.archive().store().get(name.object(), LogSegment.parser()));
+    } catch (ArchiveException e) {
+      if (e.concernsOneObject()) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  private void store(List<SegmentName> parts, LogSegment merged) throws IOException {
+    if (parts.size() > 1) {
+      SegmentName first = parts.getFirst();
+      SegmentName name =
+          SegmentName.of(
+              first.generation(),
+              first.chain(),
+              first.first(),
+              parts.getLast().last(),
+              merged.getCutsList());
+      session.put(name.object(), merged.toByteArray());
+    }
   }
 }

@@ -1,0 +1,49 @@
+package dev.flotilla.backup.plugins;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.Target;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class FolderTargetTest extends TargetContract {
+  @TempDir Path temp;
+
+  @Override
+  Target target() {
+    return new FolderTarget(temp.resolve("new/backups"));
+  }
+
+  @Test
+  void onlyAWriteCreatesTheFolderAndOnlyItsOwnerReadsIt() throws IOException {
+    target().list("");
+    target().delete("g/a");
+    assertThat(temp).isEmptyDirectory();
+    target().put("g/a", new byte[1]);
+    assertThat(
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(temp.resolve("new/backups"))))
+        .isEqualTo("rwx------");
+  }
+
+  @Test
+  void aKilledWriteIsListedAndCanBeRepeated() throws IOException {
+    target().put("g/a", new byte[1]);
+    Files.write(temp.resolve("new/backups/g/b" + FolderTarget.UNFINISHED), new byte[5]);
+    assertThat(target().list("g/")).map(Target.Listed::name).containsExactly("g/a", "g/b.tmp");
+    target().put("g/b", new byte[2]);
+    assertThat(target().list("g/")).map(Target.Listed::name).containsExactly("g/a", "g/b");
+  }
+
+  @Test
+  void aFileIsNoTarget() throws IOException {
+    Target file = new FolderTarget(Files.createFile(temp.resolve("file")));
+    assertThatThrownBy(file::folders).hasMessageContaining("not a folder");
+  }
+}

@@ -1,0 +1,105 @@
+package dev.flotilla.backup.plugins;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.backup.format.Encryption;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.storage.MemoryTarget;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class KeyFileTest {
+  private static final byte[] SECRET = "a secret value".repeat(1000).getBytes(UTF_8);
+
+  private final MemoryTarget target = new MemoryTarget();
+
+  @TempDir Path temp;
+
+  private Path newKey(String name) throws IOException {
+    KeyFile.create(temp.resolve(name));
+    return temp.resolve(name);
+  }
+
+  private ObjectStore store(Path key) throws IOException {
+    return new ObjectStore(target, KeyFile.read(key));
+  }
+
+  @Test
+  void neitherBytesNorNamesTellTheContent() throws IOException {
+    ObjectStore store = store(newKey("k"));
+    store.put("a", SECRET);
+    store.put("empty", new byte[0]);
+    assertThat(store.get("a")).isEqualTo(SECRET);
+    assertThat(store.get("empty")).isEmpty();
+    assertThat(new String(target.get("a").orElseThrow(), UTF_8)).doesNotContain("secret");
+    assertThat(store.reference(SECRET).getName())
+        .isEqualTo(store(temp.resolve("k")).reference(SECRET).getName())
+        .isNotEqualTo(new ObjectStore(target, null).reference(SECRET).getName());
+  }
+
+  @Test
+  void aWrongOrAbsentKeyIsNotTakenForDamage() throws IOException {
+    ObjectStore store = store(newKey("k"));
+    ObjectStore plain = new ObjectStore(target, null);
+    store.put("a", SECRET);
+    plain.put("b", SECRET);
+    assertThatThrownBy(() -> store(newKey("other")).get("a"))
+        .hasMessage("wrong key: it does not decrypt a");
+    assertThatThrownBy(() -> plain.get("a")).hasMessageContaining("a is encrypted");
+    assertThatThrownBy(() -> store.get("b")).hasMessageContaining("b is not encrypted");
+    byte[] object = target.get("a").orElseThrow();
+    object[100] ^= 1;
+    target.put("a", object);
+    assertThatThrownBy(() -> store.get("a")).hasMessageContaining("a is damaged");
+  }
+
+  @Test
+  void aCiphertextFitsOnlyItsNameAndItsWholeLength() throws Exception {
+    Encryption key = KeyFile.read(newKey("k"));
+    byte[] bytes = key.encrypt("a", SECRET);
+    assertThatThrownBy(() -> key.decrypt("b", bytes, 0, bytes.length))
+        .isInstanceOf(GeneralSecurityException.class);
+    for (int length : List.of(0, 40, 4096, 8192, bytes.length - 1)) {
+      assertThatThrownBy(() -> key.decrypt("a", bytes, 0, length))
+          .isInstanceOf(GeneralSecurityException.class);
+    }
+  }
+
+  @Test
+  void aRotatedKeyReadsOldObjectsAndSharesNone() throws IOException {
+    Path file = newKey("k");
+    ObjectStore old = store(file);
+    old.put("before", SECRET);
+    assertThat(KeyFile.rotate(file)).isEqualTo(2);
+    ObjectStore rotated = store(file);
+    rotated.put("after", SECRET);
+    assertThat(rotated.get("before")).isEqualTo(SECRET);
+    assertThat(rotated.get("after")).isEqualTo(SECRET);
+    assertThatThrownBy(() -> old.get("after")).hasMessageContaining("wrong key");
+    assertThat(rotated.reference(SECRET).getName()).isNotEqualTo(old.reference(SECRET).getName());
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
+  }
+
+  @Test
+  void noFileIsReplacedAndOtherFilesAreNoKeys() throws IOException {
+    for (String content :
+        List.of("", "password", "{}", "[1]", "{\"primaryKeyId\": 1, \"key\": []}")) {
+      Path file = Files.writeString(temp.resolve("other"), content);
+      assertThatThrownBy(() -> KeyFile.create(file)).hasMessageContaining("exists");
+      assertThatThrownBy(() -> KeyFile.read(file)).hasMessageContaining("is not a key file");
+      assertThatThrownBy(() -> KeyFile.rotate(file)).hasMessageContaining("is not a key file");
+      assertThat(file).hasContent(content);
+    }
+    assertThatThrownBy(() -> KeyFile.read(temp.resolve("absent")))
+        .hasMessageContaining("there is no key file");
+  }
+}
