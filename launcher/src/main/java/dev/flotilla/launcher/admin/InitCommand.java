@@ -99,7 +99,7 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   /** Bootstrapping would put empty groups beside the restored ones. */
-  private static void requireNoRestore(ClusterView view) {
+  static void requireNoRestore(ClusterView view) {
     if (view.nodes().stream().anyMatch(node -> node.status().getGeneration() != 0)) {
       throw NewCluster.refused(
           "a restore has begun on these nodes.",

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.StoredValue;
@@ -262,6 +263,15 @@ class InitCommandTest {
     assertThat(InitCommand.groupHeldOnlyByLaterMembers(config, view(answers))).contains("g1");
     answers.put("a:2", answer(2, there));
     assertThat(InitCommand.groupHeldOnlyByLaterMembers(config, view(answers))).isEmpty();
+  }
+
+  @Test
+  void nodesOnWhichARestoreHasBegunAreNotBootstrapped() {
+    NodeStatus.Builder node = NodeStatus.newBuilder().setNode(1);
+    InitCommand.requireNoRestore(view(Map.of("a:1", new NodeAnswer.Answered(node.build()))));
+    ClusterView begun = view(Map.of("a:1", new NodeAnswer.Answered(node.setGeneration(7).build())));
+    assertThatThrownBy(() -> InitCommand.requireNoRestore(begun))
+        .hasMessage("Nothing was changed: a restore has begun on these nodes.");
   }
 
   private static ClusterView view(Map<String, NodeAnswer> answers) {

@@ -68,6 +68,10 @@ final class RestorePageIT {
     assertThat(run(again + " || echo $?")).contains("is not empty").endsWith("78\n");
     assertThat(run(again + " --fresh --to 2020-01-01T00:00Z || echo $?"))
         .contains("is before the archive");
+    run("flotilla backup key create other.key");
+    assertThat(run(again + " --fresh --key other.key || echo $?"))
+        .containsPattern("error: .*key")
+        .endsWith("1\n");
     assertThat(directory.resolve("before/n1/groups")).isNotEmptyDirectory();
   }
 

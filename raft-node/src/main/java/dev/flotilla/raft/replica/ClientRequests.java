@@ -112,6 +112,11 @@ final class ClientRequests {
       refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, "not the leader");
       return;
     }
+    if (term == 0 && call.minIndex() == 0) {
+      // It waits for a restore or a leader. Its empty state would say that every key is absent.
+      refuse(call, ErrorCode.ERROR_CODE_UNAVAILABLE, "this replica has no data yet");
+      return;
+    }
     if (kind == ClientCall.Kind.COMMAND && lacksSpaceFor(call.body())) {
       refuse(call, ErrorCode.ERROR_CODE_DISK_FULL, "the leader's disk is nearly full");
       return;

@@ -28,6 +28,15 @@ final class NodeIdentityFileTest {
   }
 
   @Test
+  void theGenerationSurvivesACrashAndLaterChanges() throws IOException {
+    assertThat(open("c1", 3, 1).generation()).isZero();
+    open("c1", 3, 1).join(-7);
+    disk.crashLosingAllUnsynced();
+    open("c1", 3, 1).markReady();
+    assertThat(open("c1", 3, 1).generation()).isEqualTo(-7);
+  }
+
+  @Test
   void aNewFolderGetsAnotherIncarnation() throws IOException {
     NodeIdentity first = open("c1", 3, 1).identity();
     disk.delete("IDENTITY");

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.proto.restore.v1.SeedChunk;
 import dev.flotilla.proto.restore.v1.SeedId;
@@ -84,6 +87,16 @@ final class SeedsTest {
     return done;
   }
 
+  private static Reply staleRead(RuntimeCluster cluster, int id) {
+    return cluster.awaitReply(
+        cluster.client.query(
+            cluster.nodes.get(id).assembly()::submit,
+            GROUP,
+            "get a",
+            ReadConsistency.READ_CONSISTENCY_STALE,
+            0));
+  }
+
   @Test
   void theGroupServesTheStateOnceAllFoundersHaveIt() throws IOException {
     try (RuntimeCluster cluster = emptyNodes(1, 3)) {
@@ -95,6 +108,7 @@ final class SeedsTest {
       cluster.run(2_000);
       assertThat(cluster.leaderNow(GROUP)).isZero();
       assertThat(cluster.nodes.get(3).assembly().isEmpty()).isTrue();
+      assertThat(staleRead(cluster, 3).getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
 
       assertThat(found(cluster, 3).join()).isTrue();
       assertThat(cluster.write("append a new").getIndex()).isGreaterThan(INDEX);
