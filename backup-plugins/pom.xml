@@ -20,6 +20,13 @@
       <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-backup</artifactId>
       <scope>provided</scope>
+      <exclusions>
+        <!-- Its native parts would be copied to this module's jars. -->
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Amazon's client signs and repeats the requests. It needs none of its large HTTP clients. -->
     <dependency>

@@ -1,5 +1,5 @@
 # Nine nodes in three groups, a group for etcd's clients and a balancer, on one machine; with --profile observability
-# Prometheus and Grafana too.
+# Prometheus and Grafana too, and with --profile backup the backup service.
 #
 #   ../docker/build.sh                                                    # once: the image
 #   docker compose up -d
@@ -117,6 +117,24 @@ services:
       retries: 6
       start_period: 120s
 
+  # Takes backups, archives the log and prunes. The volume backups is on the nodes' machine, so it protects against
+  # mistakes only: name a bucket in .env, or mount another disk.
+  backup:
+    <<: *service
+    profiles: [backup]
+    command: backup run ${BACKUP_TARGET:-/var/backups/flotilla} --cluster /etc/flotilla/cluster.yaml ${BACKUP_OPTIONS:-}
+    networks: [nodes, default]
+    mem_limit: 512m
+    # It has no port. The nodes report the age of the newest restorable point.
+    healthcheck: {disable: true}
+    environment:
+      FLOTILLA_BACKUP_KEY: ${FLOTILLA_BACKUP_KEY:-}
+      AWS_REGION: ${AWS_REGION:-}
+      AWS_ENDPOINT_URL: ${AWS_ENDPOINT_URL:-}
+      AWS_ACCESS_KEY_ID: ${AWS_ACCESS_KEY_ID:-}
+      AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
+    volumes: ["spool:/var/lib/flotilla", "backups:/var/backups/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+
   prometheus:
     profiles: [observability]
     image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
@@ -184,5 +202,7 @@ volumes:
   n9:
   n10:
   balancer:
+  spool:
+  backups:
   prometheus:
   grafana:

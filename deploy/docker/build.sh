@@ -6,7 +6,7 @@
 #   --base   base image. Default: the Dockerfile's, which has Java
 #   --jdk    a JDK 25 to put into the image, for a base without Java
 #   --tag    name of the image. Default: flotilla:<version>
-#   --dist   another distribution: a folder with lib/
+#   --dist   another distribution: a folder with lib/ and lib/backup/
 #   --rehearse no   without the start caches: the build is two minutes shorter, every start slower
 set -euo pipefail
 
@@ -40,13 +40,24 @@ version=${main_jar##*/flotilla-launcher-}
 version=${version%.jar}
 tag=${tag:-flotilla:$version}
 
+plugins="$dist/lib/backup"
+if [[ "$dist" == "$root/launcher/target/flotilla" ]]; then
+  plugins="$root/backup-plugins/target/flotilla/lib"
+  [[ -n "${FLOTILLA_PREPARED:-}" ]] || "$root/flotilla" backup key --help >/dev/null # builds them when it must
+fi
+if ! compgen -G "$plugins/flotilla-backup-plugins-*.jar" >/dev/null; then
+  echo "error: the libraries for S3 and encryption are not in $plugins" >&2
+  exit 1
+fi
+
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
-mkdir "$context/lib"
+mkdir -p "$context/lib/backup"
 cp "$dist"/lib/*.jar "$context/lib/"
+cp "$plugins"/*.jar "$context/lib/backup/"
 cp "$root/LICENSE" "$root/flotilla" "$here/Dockerfile" "$here/start" "$here/probe" "$context/"
-chmod 755 "$context" "$context/lib" "$context/flotilla" "$context/start" "$context/probe"
-chmod 644 "$context/LICENSE" "$context"/lib/*.jar
+chmod 755 "$context" "$context/lib" "$context/lib/backup" "$context/flotilla" "$context/start" "$context/probe"
+chmod 644 "$context/LICENSE" "$context"/lib/*.jar "$context"/lib/backup/*.jar
 
 # The modules that Flotilla uses, and those for diagnosis (jcmd, JFR).
 readonly modules=java.se,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported,jdk.zipfs

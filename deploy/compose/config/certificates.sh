@@ -4,7 +4,8 @@ set -euo pipefail
 
 flotilla cert create
 flotilla cert create n10 --address n10 # the node of the profile grow
+flotilla cert create backup
 flotilla cert create monitor/prometheus
 cd "$FLOTILLA_TLS_DIRECTORY"
-cp -p ca.cr? n[0-9]* balancer.* /etc/flotilla-tls
+cp -p ca.cr? n[0-9]* balancer.* backup.* /etc/flotilla-tls
 install -m 644 ca.crt monitor-prometheus.* /etc/flotilla-monitor # Prometheus runs as another user

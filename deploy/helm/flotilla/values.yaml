@@ -119,6 +119,35 @@ balancer:
   priorityClassName: ""
   podAnnotations: {}
 
+# One pod that takes backups, archives the log and prunes: docs/backup.md. With a Secret of certificates of your own, add
+# those of `flotilla cert create backup` first.
+backup:
+  enabled: false
+  # s3://BUCKET/PREFIX, or empty for a folder on targetClaim.
+  target: ""
+  # An existing PersistentVolumeClaim as the target.
+  targetClaim: ""
+  every: 24h
+  keep: 14d
+  # A Secret whose entry `key` is the file of `flotilla backup key create`. S3 needs it, or noEncryption.
+  keySecret: ""
+  noEncryption: false
+  s3:
+    region: ""
+    # A server other than Amazon's.
+    endpoint: ""
+    # A Secret with the entries AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+    secret: ""
+    # environment: that Secret. instance, container: the role of the machine or of the pod.
+    credentials: environment
+  # The log waits here while the target is down. The volume must be a little larger than the limit.
+  spool: {limit: 1GiB, size: 2Gi}
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+    limits: {memory: 512Mi}
+  nodeSelector: {}
+  tolerations: []
+
 security:
   # The image's user. Volumes belong to it.
   uid: 10001

@@ -19,6 +19,9 @@
     "hosts" (concat (list "localhost" (printf "%s.%s" $service $domain)) (include "flotilla.hostNames" . | fromJsonArray)))
   "monitor" (dict "uris" (list (printf "flotilla://%s/monitor/prometheus" $cluster)) "hosts" (list))
 }}
+{{- if .Values.backup.enabled }}
+{{- $_ := set $holders "backup" (dict "uris" (list (printf "flotilla://%s/backup/backup" $cluster)) "hosts" (list)) }}
+{{- end }}
 # The cluster's CA, and a certificate for each kind of process.
 apiVersion: cert-manager.io/v1
 kind: Issuer

@@ -150,7 +150,9 @@ final class KeyFile {
         throw notAKey(file);
       }
       return TinkJsonProtoKeysetFormat.parseKeyset(
-          new String(Files.readAllBytes(file), UTF_8), InsecureSecretKeyAccess.get());
+          new String(Files.readAllBytes(file), UTF_8),
+          RegistryConfiguration.get(),
+          InsecureSecretKeyAccess.get());
     } catch (NoSuchFileException e) {
       throw new IOException("there is no key file " + file, e);
     } catch (AccessDeniedException e) {
@@ -162,7 +164,9 @@ final class KeyFile {
       throws IOException, GeneralSecurityException {
     ByteBuffer json =
         UTF_8.encode(
-            TinkJsonProtoKeysetFormat.serializeKeyset(keys, InsecureSecretKeyAccess.get()) + "\n");
+            TinkJsonProtoKeysetFormat.serializeKeyset(
+                    keys, RegistryConfiguration.get(), InsecureSecretKeyAccess.get())
+                + "\n");
     try (FileChannel out =
         FileChannel.open(
             file,

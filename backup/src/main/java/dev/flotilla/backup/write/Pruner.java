@@ -81,7 +81,7 @@ public final class Pruner {
     if (!dryRun && !found.objects().isEmpty()) {
       checkMergedSegments(found, plan);
       session.completeInventory(found);
-      session.withdraw(plan.backups(), plan.chains()::contains);
+      session.withdraw(plan.backups(), plan.chains());
       delete(found, plan);
     }
     return plan;

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /** The one writer of a target, for as long as it has the lease. Thread-safe. */
 public final class WriterSession implements AutoCloseable {
@@ -172,12 +171,12 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /** Takes backups and whole chains out of the inventory, before they are deleted. */
-  void withdraw(Set<String> backups, Predicate<String> chains) throws IOException {
+  void withdraw(Set<String> backups, Set<String> chains) throws IOException {
     changeInventory(next -> {
       List<String> keptBackups =
           next.getBackupsList().stream().filter(id -> !backups.contains(id)).toList();
       List<ChainExtent> keptChains =
-          next.getChainsList().stream().filter(it -> !chains.test(it.getChain())).toList();
+          next.getChainsList().stream().filter(it -> !chains.contains(it.getChain())).toList();
       next.clearBackups().addAllBackups(keptBackups).clearChains().addAllChains(keptChains);
     });
   }

@@ -55,7 +55,7 @@ public final class ProgressDisplay {
         + bytes
         + report
             .timeLeft()
-            .map(left -> ", " + Amounts.seconds(left.toSeconds() + 1) + " left")
+            .map(left -> ", " + Amounts.seconds(Math.ceilDiv(left.toMillis(), 1000)) + " left")
             .orElse("");
   }
 }

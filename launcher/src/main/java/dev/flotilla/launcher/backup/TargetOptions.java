@@ -6,6 +6,7 @@ import dev.flotilla.backup.plugin.S3Settings;
 import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.server.node.LogFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -88,6 +89,7 @@ public final class TargetOptions {
    * @throws CommandFailure when an option or the key file is wrong
    */
   public OpenArchive open(String target) {
+    LogFiles.printOnlyWarnings();
     if (target.isBlank() || (!isS3(target) && target.matches("[A-Za-z][A-Za-z0-9+]*:/.*"))) {
       throw badTarget(target);
     }

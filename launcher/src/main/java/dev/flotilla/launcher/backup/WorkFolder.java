@@ -8,6 +8,7 @@ import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.server.node.LogFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -34,6 +35,7 @@ public final class WorkFolder implements AutoCloseable {
    * @param parent null for the system's temporary folder
    */
   public WorkFolder(@Nullable Path parent) throws IOException {
+    LogFiles.printOnlyWarnings();
     Path home = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
     Files.createDirectories(home);
     path = Files.createTempDirectory(home.toAbsolutePath(), PREFIX);

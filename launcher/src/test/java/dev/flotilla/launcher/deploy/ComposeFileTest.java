@@ -71,7 +71,9 @@ class ComposeFileTest {
     services()
         .forEach((name, service) -> {
           List<String> volumes = list(service.path("volumes"));
-          assertThat(volumes.contains(mount)).as(name).isEqualTo(name.matches("n[0-9]+|balancer"));
+          assertThat(volumes.contains(mount))
+              .as(name)
+              .isEqualTo(name.matches("n[0-9]+|balancer|backup"));
           assertThat(volumes.stream().anyMatch(volume -> volume.startsWith("admin:")))
               .as(name)
               .isEqualTo(name.equals("admin"));
@@ -97,7 +99,7 @@ class ComposeFileTest {
   }
 
   @Test
-  void onlyBalancerOperatorAndPrometheusReachNodes() throws IOException {
+  void onlyBalancerOperatorBackupAndPrometheusReachNodes() throws IOException {
     assertThat(
             read(COMPOSE.resolve("compose.yaml"))
                 .path("networks")
@@ -131,7 +133,7 @@ class ComposeFileTest {
   }
 
   @Test
-  void observabilityIsAProfileAndItsFilesAreThere() throws IOException {
+  void optionalServicesAreProfilesAndTheirFilesAreThere() throws IOException {
     Map<String, JsonNode> services = services();
     services.forEach((name, service) ->
         assertThat(list(service.path("profiles")))
@@ -139,7 +141,8 @@ class ComposeFileTest {
             .isEqualTo(
                 Set.of("prometheus", "grafana").contains(name)
                     ? List.of("observability")
-                    : name.equals("n10") ? List.of("grow") : List.of()));
+                    : Map.of("n10", List.of("grow"), "backup", List.of("backup"))
+                        .getOrDefault(name, List.of())));
     for (String name : List.of("prometheus", "grafana")) {
       List<String> mounted =
           list(services.get(name).path("volumes")).stream()

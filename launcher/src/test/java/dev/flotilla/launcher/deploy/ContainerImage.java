@@ -88,6 +88,8 @@ final class ContainerImage {
     Process process =
         new ProcessBuilder(
                 List.of(
+                    "env",
+                    "FLOTILLA_PREPARED=1", // the build that is being tested is there already
                     "bash",
                     DEPLOY.resolve("docker/build.sh").toString(),
                     "--base",

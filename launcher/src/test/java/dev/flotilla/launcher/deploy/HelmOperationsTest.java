@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.Helm;
 import dev.flotilla.launcher.cluster.JoiningNode;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.HostPort;
@@ -71,6 +73,48 @@ class HelmOperationsTest {
   void automaticCompactionCanBeSet() throws IOException {
     ClusterConfig config = cluster(render("limits: {history-revisions: 2000000}"));
     assertThat(config.tuning().limits().historyRevisions()).isEqualTo(2_000_000);
+  }
+
+  @Test
+  void theBackupServiceHasItsCertificateItsSecretsAndValidArguments() throws IOException {
+    Manifests manifests =
+        render(
+            """
+            tls: {certManager: true}
+            backup: {enabled: true, target: "s3://b/p", keySecret: k, s3: {region: west, secret: s}}
+            """);
+    assertThat(
+            manifests
+                .the("Certificate", "flotilla-backup")
+                .path("spec")
+                .path("uris")
+                .path(0)
+                .asString(""))
+        .endsWith("/backup/backup");
+    JsonNode service = manifests.the("Deployment", "flotilla-backup");
+    assertThat(podOf(service).path("spec").path("volumes").findValuesAsString("secretName"))
+        .containsExactly("flotilla-backup-tls", "k");
+    JsonNode container = containerOf(service);
+    assertThat(variable(container, "FLOTILLA_BACKUP_KEY")).isEqualTo("/etc/flotilla-backup/key");
+    assertThat(variable(container, "AWS_REGION")).isEqualTo("west");
+    String[] arguments = Manifests.list(container.path("args")).toArray(String[]::new);
+    assertThat(
+            CommandTree.of(new CommandRun().terminal)
+                .parseArgs(arguments)
+                .asCommandLineList()
+                .getLast()
+                .getCommandName())
+        .isEqualTo("run");
+
+    assertThat(
+            render("backup: {enabled: true, targetClaim: disk}")
+                .the("Deployment", "flotilla-backup")
+                .findValuesAsString("claimName"))
+        .containsExactly("flotilla-backup-spool", "disk");
+    assertThatThrownBy(() -> render("backup: {enabled: true}"))
+        .hasMessageContaining("target or targetClaim");
+    assertThatThrownBy(() -> render("backup: {enabled: true, target: 's3://b'}"))
+        .hasMessageContaining("keySecret or noEncryption");
   }
 
   @Test

@@ -24,6 +24,7 @@ class UnitFilesTest {
   private static final Path UNITS = Path.of("..", "deploy", "systemd").toAbsolutePath().normalize();
   private static final String NODE = "flotilla-node@.service";
   private static final String BALANCER = "flotilla-balancer.service";
+  private static final String BACKUP = "flotilla-backup.service";
   private static final String RESTART = "flotilla-restart@.service";
   private static final Path ANALYZE = Path.of("/usr/bin/systemd-analyze");
   private static final Path TARGETS = Path.of("/usr/lib/systemd/system");
@@ -37,7 +38,7 @@ class UnitFilesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {NODE, BALANCER})
+  @ValueSource(strings = {NODE, BALANCER, BACKUP})
   void servicesAreLockedInAndTheJvmMayCompile(String name) throws IOException {
     assertThat(unit(name))
         .contains(
@@ -90,12 +91,12 @@ class UnitFilesTest {
 
   /** Understood in every line, and of an exposure of 2.0 at most, of 10. */
   @ParameterizedTest
-  @ValueSource(strings = {"flotilla-node@n1.service", BALANCER})
+  @ValueSource(strings = {"flotilla-node@n1.service", BALANCER, BACKUP})
   void systemdUnderstandsThemAndFindsThemHardened(String instance) throws Exception {
     assumeTrue(
         Files.isExecutable(ANALYZE) && Files.isDirectory(TARGETS), "systemd is not installed here");
     Path units = Files.createDirectories(root.resolve("etc/systemd/system"));
-    for (String name : List.of(NODE, BALANCER, RESTART)) {
+    for (String name : List.of(NODE, BALANCER, RESTART, BACKUP)) {
       Files.copy(UNITS.resolve(name), units.resolve(name));
     }
     Path targets = Files.createDirectories(root.resolve("usr/lib/systemd/system"));

@@ -134,6 +134,20 @@ class DistributionIT {
         .doesNotHaveDuplicates();
   }
 
+  /** The list above has neither, so they are on the class path of no server and no command. */
+  @Test
+  void s3AndEncryptionAreInAFolderOfTheirOwn() throws IOException {
+    List<String> jars;
+    try (Stream<Path> files = Files.list(Path.of("../backup-plugins/target/flotilla/lib"))) {
+      jars = files.map(file -> file.getFileName().toString()).toList();
+    }
+    List<String> libraries = List.of("s3-", "sdk-core-", "tink-", "flotilla-backup-plugins-");
+    assertThat(libraries)
+        .allMatch(library -> jars.stream().anyMatch(jar -> jar.startsWith(library)))
+        .noneMatch(library -> ALLOWED.stream().anyMatch(library::startsWith));
+    assertThat(jars).noneMatch(jar -> jar.matches("(netty|apache|httpclient|rocksdb).*"));
+  }
+
   @Test
   void theSimulatorStartsFromTheCheckout() throws IOException, InterruptedException {
     TestCluster.Ran simulated =

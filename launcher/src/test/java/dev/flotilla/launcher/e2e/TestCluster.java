@@ -354,10 +354,18 @@ final class TestCluster implements AutoCloseable {
 
   /** Any {@code flotilla} command that goes on; hears SIGINT as one in a terminal does. */
   static Process begin(Path output, String... arguments) throws IOException {
+    return begin(output, Map.of(), arguments);
+  }
+
+  /** The same with more environment variables. */
+  static Process begin(Path output, Map<String, String> variables, String... arguments)
+      throws IOException {
     List<String> command =
         new ArrayList<>(List.of("env", "--default-signal=INT", script().toString()));
     command.addAll(List.of(arguments));
-    return process(command, output).start();
+    ProcessBuilder builder = process(command, output);
+    builder.environment().putAll(variables);
+    return builder.start();
   }
 
   /** Waits for the launcher to end by itself. */

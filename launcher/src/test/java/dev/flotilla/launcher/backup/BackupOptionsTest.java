@@ -1,0 +1,101 @@
+package dev.flotilla.launcher.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.backup.plugin.S3Settings;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** What the commands decide before they call a target or a cluster. */
+final class BackupOptionsTest {
+  private static final Map<String, String> KEYS =
+      Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "hidden");
+
+  @TempDir Path temp;
+
+  private static S3Settings settings(
+      Map<String, String> environment, String target, String... arguments) {
+    return CommandLine.populateCommand(new TargetOptions(environment), arguments)
+        .s3Settings(target);
+  }
+
+  @Test
+  void neitherRegionNorCredentialsAreEverLookedUp() {
+    assertThatThrownBy(() -> settings(KEYS, "s3://bucket")).hasMessageContaining("region");
+    assertThatThrownBy(() -> settings(Map.of(), "s3://bucket", "--s3-region=r"))
+        .hasMessageContaining("AWS_ACCESS_KEY_ID is not set");
+    S3Settings amazon = settings(KEYS, "s3://bucket/a/b/", "--s3-region=r");
+    assertThat(amazon)
+        .isEqualTo(
+            new S3Settings(
+                "bucket",
+                "a/b/",
+                "r",
+                null,
+                false,
+                new S3Settings.AccessKey("id", "hidden", null)));
+    assertThat(amazon.toString()).doesNotContain("hidden");
+    assertThat(amazon.location()).isEqualTo("s3://bucket/a/b");
+  }
+
+  @Test
+  void anotherServerIsAskedByPath() {
+    S3Settings other = settings(KEYS, "s3://bucket/", "--s3-endpoint=http://127.0.0.1:9000");
+    assertThat(other.pathStyle()).isTrue();
+    assertThat(other.prefix()).isEmpty();
+    assertThat(other.region()).isEqualTo("us-east-1");
+    assertThatThrownBy(() -> settings(KEYS, "s3://bucket", "--s3-endpoint=host:9000"))
+        .hasMessageContaining("https://HOST");
+    assertThatThrownBy(() -> settings(KEYS, "s3://")).hasMessageContaining("s3://BUCKET/PREFIX");
+  }
+
+  private void assertRefused(int exitCode, String message, String command) {
+    CommandRun run = new CommandRun();
+    assertThat(run.run(("backup " + command.replace("DIR", temp.toString())).split(" ")))
+        .as(run::err)
+        .isEqualTo(exitCode);
+    assertThat(run.err()).contains(message);
+    assertThat(temp).isEmptyDirectory();
+  }
+
+  @Test
+  void badInputIsRefusedAndCreatesNothing() {
+    assertRefused(
+        ExitCode.USAGE,
+        "needs --key or --no-encryption",
+        "create s3://bucket --s3-endpoint=http://127.0.0.1:1");
+    assertRefused(ExitCode.USAGE, "contradicts", "create DIR/b --key DIR/k --no-encryption");
+    assertRefused(ExitCode.USAGE, "Expected a folder or s3://", "create gs://bucket");
+    assertRefused(ExitCode.USAGE, "either --keep or --drop", "prune DIR/b");
+    assertRefused(ExitCode.USAGE, "such as 30s", "prune DIR/b --keep 0d");
+    assertRefused(ExitCode.USAGE, "--cut-every", "run DIR/b --cut-every 5m");
+    assertRefused(ExitCode.USAGE, "--spool-limit", "run DIR/b --spool-limit much");
+    assertRefused(ExitCode.NOT_FOUND, "has no backup", "list DIR/b");
+    assertRefused(ExitCode.NOT_FOUND, "has no backup", "verify DIR/b");
+    assertRefused(ExitCode.FAILED, "No cluster runs", "create DIR/b -c DIR/none");
+  }
+
+  @Test
+  void aLongStepShowsBytesAndTimeLeftAndAShortOneNothing() {
+    CommandRun run = new CommandRun();
+    AtomicLong nanos = new AtomicLong();
+    ProgressMeter meter = ProgressDisplay.meter(run.terminal, nanos::get);
+    meter.begin("short", 100);
+    nanos.addAndGet(Duration.ofSeconds(9).toNanos());
+    meter.advance(100);
+    meter.begin("copying", 400 << 20);
+    nanos.addAndGet(Duration.ofSeconds(20).toNanos());
+    meter.advance(100 << 20);
+    meter.end();
+    assertThat(run.err().lines()).containsExactly("copying: 100 MiB of 400 MiB, 60 s left");
+  }
+}
