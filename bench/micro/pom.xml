@@ -31,6 +31,10 @@
       <artifactId>flotilla-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-control</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
     </dependency>

@@ -125,6 +125,10 @@ spec:
               value: {{ $root.Values.listen | quote }}
             - name: FLOTILLA_NODE_ZONE
               value: {{ .zone | quote }}
+            {{- else }}
+            # The rules for machines and evictions hold within this StatefulSet, so its replicas stay in it.
+            - name: FLOTILLA_PLACEMENT_NODE_SET
+              value: {{ $set | quote }}
             {{- end }}
             - name: FLOTILLA_LOG_LEVEL
               value: {{ $root.Values.node.logLevel }}

@@ -1,5 +1,6 @@
 package dev.flotilla.control;
 
+import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -64,6 +65,8 @@ public final class FakeCluster implements StateStore, NodeCalls {
 
   /** Replicas of groups that {@code meta} does not have. Every node reports them. */
   public final List<ReplicaStatus> strayReplicas = new ArrayList<>();
+
+  public long uptimeMillis;
 
   /** Runs once, between the decision of the next change and its commit. */
   public Runnable beforeCommit = () -> {};
@@ -179,6 +182,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
         NodeStatus.newBuilder()
             .setNode(node)
             .setIncarnation(state.nodes().get(node).getIncarnation())
+            .setUptimeMillis(uptimeMillis)
             .setDiskUsableBytes(diskFree.getOrDefault(node, DISK))
             .addAllOldClients(oldClients);
     for (int group : state.groups().keySet()) {
@@ -202,6 +206,11 @@ public final class FakeCluster implements StateStore, NodeCalls {
         .setRole(leader == node ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
         .setLeader(leader)
         .addAllVoters(voters)
+        .addAllPeers(
+            up.stream()
+                .filter(peer -> leader == node && peer != node)
+                .map(peer -> PeerProgress.newBuilder().setNode(peer).setState("replicate").build())
+                .toList())
         .setMembershipSettled(true)
         .setAppliedIndex(1)
         .setStateBytes(bytes.getOrDefault(group, 0L))

@@ -69,11 +69,13 @@ final class LeaderRules {
    * leaders is more even (Harvey et al., semi-matchings for bipartite graphs).
    */
   void balance() {
-    balance(hop -> brake(hop).isEmpty());
-    balance(_ -> true);
+    Optional<String> forAll =
+        brakes.optional().or(brakes::replicasFirst).or(brakes::leadersAreKnown);
+    balance(hop -> brake(hop).isEmpty(), forAll);
+    balance(_ -> true, forAll);
   }
 
-  private void balance(Predicate<Hop> allowed) {
+  private void balance(Predicate<Hop> allowed, Optional<String> forAll) {
     List<DraftNode> sources = new ArrayList<>(draft.nodes());
     sources.removeIf(node -> !node.isFit());
     int fewest = sources.stream().mapToInt(node -> node.led.size()).min().orElse(0);
@@ -91,7 +93,7 @@ final class LeaderRules {
       if (chain.isEmpty()) {
         sources.removeLast();
       } else {
-        add(chain);
+        add(chain, forAll);
         sources.sort(busiestLast);
       }
     }
@@ -154,17 +156,14 @@ final class LeaderRules {
   }
 
   /** A part of a chain gains nothing, so its transfers start or wait together. */
-  private void add(List<Hop> chain) {
+  private void add(List<Hop> chain, Optional<String> forAll) {
     DraftNode first = chain.getFirst().from;
     DraftNode last = chain.getLast().to;
     String reason =
         "%s leads %s groups and %s leads %s"
             .formatted(first.name, first.led.size(), last.name, last.led.size());
     Optional<String> brake =
-        brakes
-            .optional()
-            .or(brakes::replicasFirst)
-            .or(brakes::leadersAreKnown)
+        forAll
             .or(() -> chain.stream().flatMap(hop -> brake(hop).stream()).findFirst())
             .or(this::earlierTransfers);
     chain.forEach(

@@ -3,33 +3,39 @@ package dev.flotilla.control.planner;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the node for a replica that needs one. */
 final class Targets {
-  private final Draft draft;
+  private final List<DraftNode> candidates;
   private final Brakes brakes;
 
   Targets(Draft draft, Brakes brakes) {
-    this.draft = draft;
+    this.candidates =
+        draft.nodes().stream()
+            .filter(node -> Brakes.keepsLiveVoters(node) && node.takesReplicas())
+            .toList();
     this.brakes = brakes;
   }
 
   /** For a step that nobody has ordered: it keeps every limit. */
   Optional<DraftNode> automatic(DraftGroup group, DraftNode from) {
-    return candidates(group.voters, group.learners)
-        .filter(node -> Brakes.staysInSet(from, node))
-        .filter(node -> brakes.capacity(node, group.bytes).isEmpty())
-        .min(best(group.voters, from));
+    return best(
+        group.voters,
+        from,
+        node ->
+            isInSet(group, from, node) && brakes.capacity(node, group.bytes).isEmpty());
+  }
+
+  private static boolean isInSet(DraftGroup group, DraftNode from, DraftNode node) {
+    return !group.learners.contains(node) && Brakes.staysInSet(from, node);
   }
 
   /** Why {@link #automatic} finds none. */
   String whyNone(DraftGroup group, DraftNode from) {
     String set = from.spec.getSet();
-    return candidates(group.voters, group.learners)
-        .filter(node -> Brakes.staysInSet(from, node))
-        .min(best(group.voters, from))
+    return best(group.voters, from, node -> isInSet(group, from, node))
         .flatMap(node -> brakes.capacity(node, group.bytes))
         .map(why -> "no node has room: " + why)
         .orElse(
@@ -44,26 +50,51 @@ final class Targets {
    */
   Optional<DraftNode> ordered(
       List<DraftNode> voters, List<DraftNode> learners, @Nullable DraftNode from, long bytes) {
-    return candidates(voters, learners)
-        .filter(node -> !node.equals(from) && Brakes.diskMargin(node, bytes).isEmpty())
-        .min(
-            Comparator.comparing((DraftNode node) -> from != null && !Brakes.staysInSet(from, node))
-                .thenComparingInt(node -> Crowding.after(voters, from, node))
-                .thenComparing(node -> brakes.capacity(node, bytes).isPresent())
-                .thenComparing(best(voters, from)));
+    Predicate<DraftNode> possible =
+        node ->
+            !node.equals(from) && !learners.contains(node) && Brakes.diskMargin(node, bytes).isEmpty();
+    Predicate<DraftNode> inSet = possible.and(node -> from == null || Brakes.staysInSet(from, node));
+    return preferWithinLimits(voters, from, inSet, bytes)
+        .or(() -> preferWithinLimits(voters, from, possible, bytes));
   }
 
-  private Stream<DraftNode> candidates(List<DraftNode> voters, List<DraftNode> learners) {
-    return draft.nodes().stream()
-        .filter(node -> Brakes.keepsLiveVoters(node) && node.takesReplicas())
-        .filter(node -> !voters.contains(node) && !learners.contains(node));
+  /** To survive the loss of a zone counts more than a limit does. */
+  private Optional<DraftNode> preferWithinLimits(
+      List<DraftNode> voters, @Nullable DraftNode from, Predicate<DraftNode> allowed, long bytes) {
+    return best(voters, from, allowed)
+        .map(any ->
+            best(voters, from, allowed.and(node -> brakes.capacity(node, bytes).isEmpty()))
+                .filter(node -> Crowding.after(voters, from, node) == Crowding.after(voters, from, any))
+                .orElse(any));
   }
 
-  private static Comparator<DraftNode> best(List<DraftNode> voters, @Nullable DraftNode from) {
-    return Comparator.comparingInt((DraftNode node) -> Crowding.after(voters, from, node))
-        .thenComparing(node -> node.health.isDegraded())
-        .thenComparingInt(node -> node.groups.size())
-        .thenComparing(node -> node.receives != null)
-        .thenComparingInt(node -> node.id);
+  /**
+   * In the zone and on the machine that suit the group best; then not degraded, with the fewest
+   * replicas, and free to receive one. After the loss of a zone this runs for thousands of groups,
+   * so only a node that is better than all before it is checked further.
+   */
+  private Optional<DraftNode> best(
+      List<DraftNode> voters, @Nullable DraftNode from, Predicate<DraftNode> allowed) {
+    DraftNode best = null;
+    int leastCrowding = Integer.MAX_VALUE;
+    for (DraftNode node : candidates) {
+      boolean isEmptier = best != null && load(node) < load(best);
+      if ((leastCrowding == 0 && !isEmptier) || voters.contains(node)) {
+        continue;
+      }
+      int crowding = Crowding.after(voters, from, node);
+      if ((crowding < leastCrowding || (crowding == leastCrowding && isEmptier))
+          && allowed.test(node)) {
+        best = node;
+        leastCrowding = crowding;
+      }
+    }
+    return Optional.ofNullable(best);
+  }
+
+  private static long load(DraftNode node) {
+    return (node.health.isDegraded() ? Integer.MAX_VALUE : 0)
+        + 2L * node.groups.size()
+        + (node.receives == null ? 0 : 1);
   }
 }

@@ -20,7 +20,7 @@ class ClusterDriverTest {
   private static final Duration A_WHILE = Duration.ofSeconds(10);
 
   /** Slots are moved by the test. */
-  private static final GroupCalls SILENT_GROUPS =
+  static final GroupCalls SILENT_GROUPS =
       new GroupCalls() {
         @Override
         public CompletableFuture<ByteString> command(int group, ByteString command, long nanos) {

@@ -125,7 +125,7 @@ public final class NodeCommand implements Callable<Integer> {
       paramLabel = "ZONE",
       defaultValue = "${env:FLOTILLA_NODE_ZONE}",
       description =
-          "The node's failure domain. New groups spread over zones. Default: FLOTILLA_NODE_ZONE, else the zone that it had.")
+          "The node's failure domain. Groups spread their voters over zones. Default: FLOTILLA_NODE_ZONE, else the zone that it had.")
   private @Nullable String zone;
 
   @Option(

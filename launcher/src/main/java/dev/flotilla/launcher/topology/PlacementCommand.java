@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla placement pin g1                 g1 stays on its nodes"
     })
 public final class PlacementCommand implements Callable<Integer> {
-  /** The rest is in {@code --json}. */
+  /** The rest is in {@code -o json}. */
   private static final int MAX_STEPS = 30;
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -133,7 +133,7 @@ public final class PlacementCommand implements Callable<Integer> {
     }
     int more = Math.max(0, report.steps().size() - MAX_STEPS) + report.moreSteps();
     if (more > 0) {
-      lines.add("%s more steps follow; see --json.".formatted(more));
+      lines.add("%s more steps follow; see -o json.".formatted(more));
     }
     lines.add("");
     if (!report.pinned().isEmpty()) {

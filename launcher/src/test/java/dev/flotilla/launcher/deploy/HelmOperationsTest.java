@@ -147,6 +147,10 @@ class HelmOperationsTest {
         .isEqualTo(Map.of("topology.kubernetes.io/zone", "west-a"));
     JsonNode container = containerOf(pool);
     assertThat(variable(container, "NODE_NUMBER_BASE")).isEqualTo("1100");
+    String set = "FLOTILLA_PLACEMENT_NODE_SET";
+    assertThat(container.toString()).doesNotContain(set);
+    assertThat(variable(containerOf(large.the("StatefulSet", "flotilla-g1")), set))
+        .isEqualTo("flotilla-g1");
     ClusterConfig.Node node =
         new JoiningNode(
                 "n1102",

@@ -105,6 +105,10 @@ final class CheckedTraffic implements AutoCloseable {
     assertThat(failures).as("failed among " + count() + " operations").isEmpty();
   }
 
+  void assertNothingFailedIn(Predicate<String> phases) {
+    assertThat(failures).noneMatch(failure -> phases.test(failure.phase()));
+  }
+
   /** Reads everything back, through a balancer that may be another one by now. */
   void assertNothingIsLost(String through) throws IOException {
     Map<String, String> read = new HashMap<>();

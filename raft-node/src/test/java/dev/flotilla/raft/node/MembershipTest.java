@@ -392,6 +392,20 @@ final class MembershipTest {
   }
 
   @Test
+  void aLearnerThatNeverCatchesUpCanBeRemovedAtOnce() throws IOException {
+    try (RuntimeCluster cluster = initialisedGroupOfThree()) {
+      int leader = cluster.awaitLeader(GROUP);
+      Change first = ask(cluster, leader, replace(cluster.followerOf(leader), 4));
+      cluster.await(
+          "the learner", () -> first.stages().contains(ChangeStage.CHANGE_STAGE_CATCHING_UP));
+      done(cluster, remove(4));
+      assertThat(first.end().getMessage()).contains("another request removes node 4");
+      assertThat(cluster.replica(leader, GROUP).getVotersList()).containsExactly(1, 2, 3);
+      assertThat(cluster.replica(leader, GROUP).getLearnersList()).isEmpty();
+    }
+  }
+
+  @Test
   void aChangeThatHasToWaitForAnotherDoesNotKeepTheLoopBusy() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
       int leader = cluster.awaitLeader(GROUP);

@@ -1,5 +1,5 @@
 /**
- * Micro-benchmarks of the components on the request path. Each measures time and allocation of one
+ * Micro-benchmarks of the components on the request path, and of the planner. Each measures time and allocation of one
  * component in isolation.
  */
 @NullMarked

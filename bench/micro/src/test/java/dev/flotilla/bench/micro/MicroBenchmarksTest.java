@@ -25,6 +25,7 @@ final class MicroBenchmarksTest {
             .measurementIterations(1)
             .measurementTime(TimeValue.milliseconds(1))
             .param("keys", "500")
+            .param("cluster", "grown")
             .shouldFailOnError(true)
             .verbosity(VerboseMode.SILENT)
             .build();
@@ -45,6 +46,7 @@ final class MicroBenchmarksTest {
             "LeaderStep",
             "LogAppend",
             "PeerCodec",
+            "Planner",
             "WriteBackCache");
   }
 }

@@ -1,0 +1,249 @@
+package dev.flotilla.control.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.control.FakeCluster;
+import dev.flotilla.control.health.HealthSettings;
+import dev.flotilla.control.move.MoveOptions;
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.planner.PlanStep;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.level.Levels;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The planner's steps as the driver records, carries out and reports them. */
+class PlacementDriverTest {
+  private static final ChangeOptions NOW = ChangeOptions.DEFAULT;
+  private static final Duration WAIT = Duration.ofSeconds(20);
+  private static final Duration A_MOMENT = Duration.ofSeconds(5);
+  private static final long GIB = 1L << 30;
+
+  private final FakeCluster cluster = new FakeCluster(2, 6);
+  private final List<String> heard = new ArrayList<>();
+
+  private final PlacementListener listener =
+      new PlacementListener() {
+        @Override
+        public void started(PlanStep step, ClusterState state) {
+          heard.add("started " + step.action(state));
+        }
+
+        @Override
+        public void ended(PlanStep step, boolean done, ClusterState state) {
+          heard.add((done ? "done " : "given up ") + step.action(state));
+        }
+      };
+
+  private ClusterDriver drive() {
+    PlacementSettings file =
+        PlacementSettings.DEFAULT.with("dead-after", "20s").with("cooldown", "20s");
+    ClusterDriver driver =
+        new ClusterDriver(
+            cluster,
+            ClusterDriverTest.SILENT_GROUPS,
+            cluster,
+            cluster.environment(),
+            cluster.executor(),
+            new MoveOptions(cluster::millis),
+            new PlacementOptions(file, HealthSettings.DEFAULT, listener));
+    cluster.followers.add(driver::update);
+    driver.update(cluster.state);
+    return driver;
+  }
+
+  private void set(String key, String value) {
+    cluster.operations.setPlacement(Map.of(key, value), false).join();
+  }
+
+  /** Without the leaders, which wait throughout: these nodes have just started. */
+  private List<String> waits() {
+    return cluster.operations.placement().join().steps().stream()
+        .filter(step -> !step.rule().equals("leaders"))
+        .map(PlacementReport.Step::waitsFor)
+        .toList();
+  }
+
+  private int points(int group) {
+    return cluster.state.specs().get(group).getShare().getPoints();
+  }
+
+  @Test
+  void twoDriversReplaceADeadNodesVoterOnceAfterTheWait() {
+    drive();
+    drive();
+    cluster.down.add(6);
+    cluster.pass(WAIT.minusSeconds(1));
+    assertThat(heard).isEmpty();
+    assertThat(waits()).singleElement().asString().startsWith("it may come back");
+    cluster.pass(A_MOMENT);
+    assertThat(cluster.nodesOf("g2")).containsExactly(1, 4, 5);
+    assertThat(heard)
+        .containsExactly(
+            "started move the replica of g2 from n6 to n1", "done move the replica of g2 from n6 to n1");
+  }
+
+  @Test
+  void aPausedNodeIsReplacedOnlyAfterItsPause() {
+    drive();
+    cluster.operations.pauseNode("n6", NOW).join();
+    cluster.down.add(6);
+    cluster.pass(WAIT.multipliedBy(2));
+    assertThat(cluster.nodesOf("g2")).contains(6);
+    cluster.operations.resumeNode("n6", NOW).join();
+    cluster.pass(A_MOMENT);
+    assertThat(cluster.nodesOf("g2")).doesNotContain(6);
+  }
+
+  @Test
+  void theFilesSettingsAreOnlyTheFirstOnes() {
+    set("dead-after", "1h");
+    drive().close();
+    drive();
+    cluster.pass(A_MOMENT);
+    assertThat(cluster.operations.placement().join().settings())
+        .containsEntry("dead-after", "1h")
+        .containsEntry("cooldown", "20s")
+        .containsEntry("min-uptime", "1m");
+  }
+
+  @Test
+  void aPauseThatComesBetweenPlanAndWriteStopsTheStep() {
+    drive();
+    cluster.pass(A_MOMENT);
+    cluster.operations.pauseNode("n4", NOW).join();
+    cluster.beforeCommit = () -> cluster.operations.pausePlacement(true, false).join();
+    cluster.pass(A_MOMENT);
+    assertThat(heard).isEmpty();
+    assertThat(cluster.operations.pausePlacement(false, true).join().steps())
+        .extracting(PlacementReport.Step::state)
+        .contains("starting");
+    assertThat(cluster.operations.placement().join().paused()).isTrue();
+  }
+
+  /** These nodes have no agent, so nobody follows the order. */
+  @Test
+  void aTransferThatDoesNotHappenIsGivenUpAndTriedAgain() {
+    drive();
+    cluster.operations.pauseNode("n4", NOW).join();
+    cluster.pass(A_MOMENT);
+    String step = "move the leadership of g2 from n4 to n5";
+    assertThat(heard).containsExactly("started " + step, "given up " + step, "started " + step);
+  }
+
+  @Test
+  void anOperatorsChangeOfMembersOutlastsADriverAndThenTheCooldown() {
+    GroupLayout.Builder g2 = cluster.state.groups().get(2).toBuilder();
+    g2.getMembersBuilder().setIndex(7).getMembersBuilder(2).setNode(3);
+    cluster.apply(new StateChange(cluster.state).put(g2.build()));
+    cluster.operations.pinGroup("g1", true, false).join();
+    cluster.operations.pinGroup("meta", true, false).join();
+    cluster.uptimeMillis = Duration.ofHours(1).toMillis();
+    ClusterDriver first = drive();
+    cluster.pass(WAIT.dividedBy(2));
+    first.close();
+    drive();
+    cluster.pass(WAIT.dividedBy(2).minusSeconds(1));
+    assertThat(cluster.nodesOf("g2")).containsExactly(3, 4, 5);
+    cluster.pass(A_MOMENT);
+    assertThat(cluster.nodesOf("g2")).containsExactly(4, 5, 6);
+  }
+
+  @Test
+  void aGroupOnNamedNodesIsPinned() {
+    cluster.operations.addGroup(new NewGroup("a", "mvcc", 0, List.of("n1", "n2", "n3")), NOW).join();
+    cluster.operations.addGroup(new NewGroup("b", "mvcc", 0, List.of()), NOW).join();
+    assertThat(cluster.operations.placement().join().pinned()).containsExactly("a");
+  }
+
+  @Test
+  void beforeTheUpgradeIsFinalizedADrainWritesNothingNew() {
+    ClusterLevel old = ClusterLevel.newBuilder().setLevel(Levels.V0_2).build();
+    cluster.apply(new StateChange(cluster.state).put(old));
+    List<String> written = new ArrayList<>();
+    cluster.followers.add(state -> written.add(state.specs() + " " + state.copy().entries().keySet()));
+    drive();
+    cluster.down.add(6);
+    cluster.operations.removeNode("n1", NOW).join();
+    cluster.pass(WAIT.multipliedBy(2));
+    assertThat(cluster.state.nodeNamed("n1")).isEmpty();
+    assertThat(cluster.nodesOf("g2")).contains(6);
+    assertThat(String.join("", written))
+        .contains("replica_move")
+        .doesNotContain("cause", "members_changed", "placement");
+    assertThatThrownBy(() -> set("cooldown", "1s")).hasMessageContaining("upgrade finalize");
+  }
+
+  @Test
+  void unevenBytesChangeAGroupsPointsByFivePercentAtATime() {
+    cluster.bytes.putAll(Map.of(1, 3 * GIB, 2, GIB));
+    int slots = cluster.state.slots().slotCount(1);
+    drive();
+    cluster.pass(WAIT.minusSeconds(1));
+    assertThat(heard).isEmpty();
+    cluster.pass(A_MOMENT);
+    assertThat(List.of(points(1), points(2))).containsExactly(244, 0);
+    assertThat(cluster.state.wantedSlots().slotCount(1)).isBetween(slots * 9 / 10, slots - 1);
+    assertThat(cluster.state.movesAllowed()).isTrue();
+    assertThat(waits()).containsExactly("slots are moving already");
+  }
+
+  /** One large slot goes to the other group, whose bytes are then too many. */
+  @Test
+  void aShareTurnsRoundOnlyForOtherData() {
+    cluster.bytes.putAll(Map.of(1, 3 * GIB, 2, GIB));
+    drive();
+    cluster.pass(WAIT.plusSeconds(2));
+    cluster.finishMoves();
+    cluster.pass(A_MOMENT);
+    cluster.finishMoves();
+    assertThat(List.of(points(1), points(2))).containsExactly(244, 268);
+
+    cluster.bytes.putAll(Map.of(1, GIB, 2, 3 * GIB));
+    cluster.pass(WAIT.multipliedBy(2));
+    assertThat(List.of(points(1), points(2))).containsExactly(244, 268);
+    cluster.bytes.put(2, 6 * GIB);
+    cluster.pass(WAIT.plusSeconds(2));
+    assertThat(points(1)).isEqualTo(256);
+  }
+
+  @Test
+  void noSlotMovesForFewBytesOrASilentNodeOrAnOldClientOrAfterAnUpgrade() {
+    set("dead-after", "1h");
+    cluster.bytes.putAll(Map.of(1, GIB / 4, 2, 0L));
+    drive();
+    cluster.pass(WAIT.multipliedBy(2));
+    assertThat(waits()).isEmpty();
+
+    cluster.bytes.put(1, 3 * GIB);
+    cluster.down.add(6);
+    cluster.pass(WAIT.multipliedBy(2));
+    assertThat(waits()).contains("commits may be slow, because n6 is not healthy");
+
+    cluster.oldClients.add("10.0.0.9:4711");
+    cluster.down.clear();
+    cluster.pass(A_MOMENT);
+    assertThat(waits()).singleElement().asString().contains("client of 0.1", "10.0.0.9");
+
+    ClusterLevel finalized = ClusterLevel.newBuilder().setLevel(Levels.V0_3).build();
+    cluster.apply(new StateChange(cluster.state).put(finalized));
+    cluster.oldClients.clear();
+    cluster.pass(A_MOMENT);
+    assertThat(waits()).singleElement().asString().contains("balance-bytes=true");
+    assertThat(heard).isEmpty();
+
+    set("balance-bytes", "true");
+    cluster.pass(A_MOMENT);
+    assertThat(points(1)).isEqualTo(244);
+  }
+}
