@@ -104,7 +104,7 @@ final class Brakes {
 
   /** A replica that moves may take its leadership away. */
   Optional<String> replicasFirst() {
-    return draft.urgentMoves + draft.otherMoves > 0 ? holds("replicas move first") : FREE;
+    return draft.urgentMoves + draft.otherMoves + draft.queuedMoves > 0 ? holds("replicas move first") : FREE;
   }
 
   /** The leaders cannot be counted while some are changing. */
@@ -112,7 +112,8 @@ final class Brakes {
     for (DraftGroup group : draft.groups) {
       boolean hasMajority =
           2 * group.voters.stream().filter(voter -> voter.answers).count() > group.voters.size();
-      if (group.spec.hasLeaderMove() || (group.report == null && group.isActive() && hasMajority)) {
+      boolean isKnown = group.leader != null && group.voters.contains(group.leader);
+      if (group.spec.hasLeaderMove() || (!isKnown && group.isActive() && hasMajority)) {
         return holds("%s is changing its leader", group.name);
       }
     }
@@ -231,6 +232,11 @@ final class Brakes {
     return group.movesReplica || (leader.getMembershipSettled() && same)
         ? FREE
         : holds("the members of %s are changing", group.name);
+  }
+
+  /** The brakes of a group that may hold for any length of time. */
+  static Optional<String> undisturbed(DraftGroup group) {
+    return settled(group).or(() -> complete(group)).or(() -> operatorAtWork(group));
   }
 
   /** A group with a voter missing has no reserve for a step that it can do without. */

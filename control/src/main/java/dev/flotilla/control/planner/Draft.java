@@ -40,6 +40,9 @@ final class Draft {
 
   int otherMoves;
 
+  /** Of those that wait only for their turn, or for time to pass. */
+  int queuedMoves;
+
   Draft(ClusterState state, NodeReports reports, HealthView health) {
     this.state = state;
     addNodes(reports, health);
@@ -145,6 +148,9 @@ final class Draft {
       Optional<String> brake) {
     PlanStep step = PlanStep.of(rule, group.id, from.id, to.id, reason, brake);
     steps.add(step);
+    if (step.waits() && rule.movesReplica() && Brakes.undisturbed(group).isEmpty()) {
+      queuedMoves++;
+    }
     count(step, group, from, to);
   }
 

@@ -44,9 +44,7 @@ final class VoterRules {
   /** The brakes of a group whose members could stay as they are. */
   static Optional<String> optionalMove(Brakes brakes, DraftGroup group) {
     return Brakes.oneChangePerGroup(group)
-        .or(() -> Brakes.settled(group))
-        .or(() -> Brakes.complete(group))
-        .or(() -> Brakes.operatorAtWork(group))
+        .or(() -> Brakes.undisturbed(group))
         .or(() -> brakes.membersCooldown(group));
   }
 

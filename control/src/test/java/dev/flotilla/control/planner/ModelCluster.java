@@ -242,7 +242,7 @@ final class ModelCluster {
       GroupSpec.Builder spec = group(step.group()).spec;
       Cause cause = Cause.newBuilder().setRule(step.rule().text()).build();
       if (step.rule().movesLeader()) {
-        spec.getLeaderMoveBuilder().setFrom(step.from()).setTo(step.to()).setCause(cause);
+        spec.getLeaderMoveBuilder().setTerm(group(step.group()).term).setFrom(step.from()).setTo(step.to()).setCause(cause);
       } else if (step.rule().movesReplica()) {
         spec.getReplicaMoveBuilder().setFrom(step.from()).setTo(step.to()).setCause(cause);
       }
@@ -250,9 +250,9 @@ final class ModelCluster {
     plan.drained().forEach(id -> node(id).spec.setState(NodeState.NODE_STATE_REMOVED));
   }
 
-  /** Completes the group's running steps. */
+  /** Completes the group's running steps. A transfer's record stays until a report shows it. */
   void finish(Group group) {
-    if (group.spec.hasLeaderMove()) {
+    if (group.spec.hasLeaderMove() && group.spec.getLeaderMove().getTerm() == group.term) {
       group.transferredBy = group.leader;
       group.transferredMillis = nowMillis;
       group.leader = group.spec.getLeaderMove().getTo();
@@ -263,8 +263,18 @@ final class ModelCluster {
       group.voters.set(group.voters.indexOf(move.getFrom()), move.getTo());
       group.spec.setMembersChangedAtMillis(nowMillis);
     }
-    group.spec.clearLeaderMove().clearReplicaMove();
+    group.spec.clearReplicaMove();
     electIfNeeded(group);
+  }
+
+  /** Ends the transfers that these reports show, as the driver does. */
+  void endTransfers(NodeReports reports) {
+    groups.forEach((id, group) -> {
+      long term = reports.leaderOf(id).map(ReplicaStatus::getTerm).orElse(0L);
+      if (term > group.spec.getLeaderMove().getTerm()) {
+        group.spec.clearLeaderMove();
+      }
+    });
   }
 
   /** Takes steps, each of which lasts longer than any cooldown, until none is due. */
@@ -276,6 +286,7 @@ final class ModelCluster {
       }
       start(plan);
       groups.values().forEach(this::finish);
+      groups.values().forEach(group -> group.spec.clearLeaderMove());
       nowMillis += 3_600_000;
     }
     throw new AssertionError("the plan does not become empty: " + plan().due());

@@ -46,6 +46,7 @@ class PlannerConvergenceTest {
       past.add(cluster.reports());
       NodeReports late = late(past, heard, random);
       Plan plan = cluster.plan(late);
+      cluster.endTransfers(late);
       cluster.start(plan);
       assertBrakesHold(plan);
       for (ModelCluster.Group group : cluster.groups.values()) {

@@ -348,6 +348,15 @@ class PlannerTest {
   }
 
   @Test
+  void leadersWaitForAReplicaThatMovesLater() {
+    aNewNode();
+    cluster.addGroup(1, 2, 3).addGroup(1, 2, 3);
+    cluster.groups.values().forEach(it -> it.spec.setMembersChangedAtMillis(cluster.nowMillis));
+    assertThat(due()).isEmpty();
+    assertThat(steps(PlacementRule.LEADERS)).isNotEmpty().allMatch(it -> it.endsWith("move first"));
+  }
+
+  @Test
   void aChainOfTransfersReachesANodeThatSharesNoGroupWithTheBusiestOne() {
     cluster.addNodes("", "", "").addGroup(1, 2).addGroup(1, 2).addGroup(2, 3);
     cluster.groups.values().forEach(group -> group.spec.setPinned(true));
