@@ -104,7 +104,9 @@ final class Brakes {
 
   /** A replica that moves may take its leadership away. */
   Optional<String> replicasFirst() {
-    return draft.urgentMoves + draft.otherMoves + draft.queuedMoves > 0 ? holds("replicas move first") : FREE;
+    return draft.urgentMoves + draft.otherMoves + draft.queuedMoves > 0
+        ? holds("replicas move first")
+        : FREE;
   }
 
   /** The leaders cannot be counted while some are changing. */

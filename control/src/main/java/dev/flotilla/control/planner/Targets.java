@@ -1,6 +1,5 @@
 package dev.flotilla.control.planner;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -24,8 +23,7 @@ final class Targets {
     return best(
         group.voters,
         from,
-        node ->
-            isInSet(group, from, node) && brakes.capacity(node, group.bytes).isEmpty());
+        node -> isInSet(group, from, node) && brakes.capacity(node, group.bytes).isEmpty());
   }
 
   private static boolean isInSet(DraftGroup group, DraftNode from, DraftNode node) {
@@ -52,8 +50,11 @@ final class Targets {
       List<DraftNode> voters, List<DraftNode> learners, @Nullable DraftNode from, long bytes) {
     Predicate<DraftNode> possible =
         node ->
-            !node.equals(from) && !learners.contains(node) && Brakes.diskMargin(node, bytes).isEmpty();
-    Predicate<DraftNode> inSet = possible.and(node -> from == null || Brakes.staysInSet(from, node));
+            !node.equals(from)
+                && !learners.contains(node)
+                && Brakes.diskMargin(node, bytes).isEmpty();
+    Predicate<DraftNode> inSet =
+        possible.and(node -> from == null || Brakes.staysInSet(from, node));
     return preferWithinLimits(voters, from, inSet, bytes)
         .or(() -> preferWithinLimits(voters, from, possible, bytes));
   }
@@ -64,7 +65,8 @@ final class Targets {
     return best(voters, from, allowed)
         .map(any ->
             best(voters, from, allowed.and(node -> brakes.capacity(node, bytes).isEmpty()))
-                .filter(node -> Crowding.after(voters, from, node) == Crowding.after(voters, from, any))
+                .filter(
+                    node -> Crowding.after(voters, from, node) == Crowding.after(voters, from, any))
                 .orElse(any));
   }
 

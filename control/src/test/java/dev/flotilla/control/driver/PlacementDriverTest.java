@@ -90,7 +90,8 @@ class PlacementDriverTest {
     assertThat(cluster.nodesOf("g2")).containsExactly(1, 4, 5);
     assertThat(heard)
         .containsExactly(
-            "started move the replica of g2 from n6 to n1", "done move the replica of g2 from n6 to n1");
+            "started move the replica of g2 from n6 to n1",
+            "done move the replica of g2 from n6 to n1");
   }
 
   @Test
@@ -161,7 +162,10 @@ class PlacementDriverTest {
 
   @Test
   void aGroupOnNamedNodesIsPinned() {
-    cluster.operations.addGroup(new NewGroup("a", "mvcc", 0, List.of("n1", "n2", "n3")), NOW).join();
+    cluster
+        .operations
+        .addGroup(new NewGroup("a", "mvcc", 0, List.of("n1", "n2", "n3")), NOW)
+        .join();
     cluster.operations.addGroup(new NewGroup("b", "mvcc", 0, List.of()), NOW).join();
     assertThat(cluster.operations.placement().join().pinned()).containsExactly("a");
   }
@@ -171,7 +175,8 @@ class PlacementDriverTest {
     ClusterLevel old = ClusterLevel.newBuilder().setLevel(Levels.V0_2).build();
     cluster.apply(new StateChange(cluster.state).put(old));
     List<String> written = new ArrayList<>();
-    cluster.followers.add(state -> written.add(state.specs() + " " + state.copy().entries().keySet()));
+    cluster.followers.add(
+        state -> written.add(state.specs() + " " + state.copy().entries().keySet()));
     drive();
     cluster.down.add(6);
     cluster.operations.removeNode("n1", NOW).join();

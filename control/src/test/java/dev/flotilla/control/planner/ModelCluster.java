@@ -46,7 +46,11 @@ final class ModelCluster {
           HealthMark.newBuilder().setDegradedSinceMillis(1).setReason("it loses packets").build());
 
   private static final MetaCopy.Entry TABLE =
-      entry(ClusterLayout.newBuilder().setEpoch(1).addAllSlotOwners(Collections.nCopies(Slots.COUNT, 1)).build());
+      entry(
+          ClusterLayout.newBuilder()
+              .setEpoch(1)
+              .addAllSlotOwners(Collections.nCopies(Slots.COUNT, 1))
+              .build());
 
   static final class Node {
     final NodeSpec.Builder spec;
@@ -242,7 +246,11 @@ final class ModelCluster {
       GroupSpec.Builder spec = group(step.group()).spec;
       Cause cause = Cause.newBuilder().setRule(step.rule().text()).build();
       if (step.rule().movesLeader()) {
-        spec.getLeaderMoveBuilder().setTerm(group(step.group()).term).setFrom(step.from()).setTo(step.to()).setCause(cause);
+        spec.getLeaderMoveBuilder()
+            .setTerm(group(step.group()).term)
+            .setFrom(step.from())
+            .setTo(step.to())
+            .setCause(cause);
       } else if (step.rule().movesReplica()) {
         spec.getReplicaMoveBuilder().setFrom(step.from()).setTo(step.to()).setCause(cause);
       }

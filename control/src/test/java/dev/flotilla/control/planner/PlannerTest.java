@@ -75,7 +75,10 @@ class PlannerTest {
     cluster.addNodes("", "", "", "").addGroup(1, 2, 3);
     cluster.fail(SUSPECT, 4);
     drain(3);
-    assertThat(cluster.steps()).singleElement().asString().startsWith("drain g1 3>0: no other node");
+    assertThat(cluster.steps())
+        .singleElement()
+        .asString()
+        .startsWith("drain g1 3>0: no other node");
   }
 
   @Test
@@ -241,7 +244,8 @@ class PlannerTest {
     List.of(1, 2, 3).forEach(node -> cluster.node(node).spec.setSet("g1"));
     assertThat(cluster.plan().isEmpty()).isTrue();
     cluster.fail(DEAD, 3);
-    assertThat(steps(PlacementRule.REPAIR)).allMatch(it -> it.contains("no other node of the set g1"));
+    assertThat(steps(PlacementRule.REPAIR))
+        .allMatch(it -> it.contains("no other node of the set g1"));
     drain(3);
     assertThat(due()).containsExactly("drain g1 3>4");
   }
@@ -284,14 +288,17 @@ class PlannerTest {
   void aGroupWithASilentVoterIsNotBalanced() {
     aNewNode();
     cluster.fail(SUSPECT, 3);
-    assertThat(steps(PlacementRule.REPLICAS)).isNotEmpty().allMatch(it -> it.endsWith("is missing"));
+    assertThat(steps(PlacementRule.REPLICAS))
+        .isNotEmpty()
+        .allMatch(it -> it.endsWith("is missing"));
   }
 
   @Test
   void nothingIsBalancedDuringARestartAndItsNodeIsNotReplaced() {
     aNewNode();
     Restart.Builder restart = Restart.newBuilder().setNode(3);
-    cluster.records.put(StateKeys.RESTART, restart.setExpiresAtMillis(cluster.nowMillis + 1).build());
+    cluster.records.put(
+        StateKeys.RESTART, restart.setExpiresAtMillis(cluster.nowMillis + 1).build());
     assertThat(cluster.steps()).isNotEmpty().allMatch(it -> it.endsWith("n3 is being restarted"));
     cluster.fail(DEAD, 3);
     assertThat(due()).isEmpty();
@@ -308,7 +315,8 @@ class PlannerTest {
     cluster.group(2).spec.getReplicaMoveBuilder().setFrom(2).setTo(4);
     cluster.node(1).health = DEGRADED;
     assertThat(due()).containsExactlyInAnyOrder("evacuate g1 1>2", "evacuate g2 1>3");
-    assertThat(cluster.plan().due().getFirst().reason()).isEqualTo("n1 is degraded: it loses packets");
+    assertThat(cluster.plan().due().getFirst().reason())
+        .isEqualTo("n1 is degraded: it loses packets");
   }
 
   @Test

@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.e2e;
 
-import dev.flotilla.launcher.commands.CommandTree;
-import dev.flotilla.launcher.exit.ExitCode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.commands.CommandTree;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
@@ -84,7 +84,7 @@ class PlacementIT {
       run("placement", "set", "dead-after=10m");
       for (int node = 7; node <= 9; node++) {
         String http = "127.0.0.1:" + (base + node);
- startNode(node, "--zone", zone(node), "--grpc", grpc(node), "--http", http);
+        startNode(node, "--zone", zone(node), "--grpc", grpc(node), "--http", http);
       }
       await("balance", this::isBalanced);
       assertEachGroupHasALiveVoterInEachZone();
@@ -109,7 +109,8 @@ class PlacementIT {
   private void found() throws IOException {
     String nodes =
         IntStream.rangeClosed(1, 6)
-            .mapToObj(id -> "  - {name: n%s, zone: %s, grpc: '%s'}".formatted(id, zone(id), grpc(id)))
+            .mapToObj(
+                id -> "  - {name: n%s, zone: %s, grpc: '%s'}".formatted(id, zone(id), grpc(id)))
             .collect(Collectors.joining("\n"));
     Files.writeString(
         file(),

@@ -20,7 +20,8 @@ class PlacementSectionTest {
       """;
 
   private static ClusterConfig read(String text, Map<String, String> environment) {
-    return ClusterYaml.parse("c.yaml", text, Path.of("/base"), Overrides.of(List.of(), environment));
+    return ClusterYaml.parse(
+        "c.yaml", text, Path.of("/base"), Overrides.of(List.of(), environment));
   }
 
   @Test

@@ -111,7 +111,8 @@ public class PlannerBenchmark extends MicroBenchmark {
             .setWeight(1)
             .setState(GroupState.GROUP_STATE_ACTIVE));
     GroupLayout.Builder layout = GroupLayout.newBuilder().setId(id).setName("g" + id);
-    voters.forEach(node -> layout.getMembersBuilder().addMembersBuilder().setNode(node).setVoter(true));
+    voters.forEach(
+        node -> layout.getMembersBuilder().addMembersBuilder().setNode(node).setVoter(true));
     put(StateKeys.GROUPS + id, layout);
     List<Integer> live = voters.stream().filter(statuses::containsKey).toList();
     statuses.forEach((node, status) -> {

@@ -1,6 +1,6 @@
 /**
- * Micro-benchmarks of the components on the request path, and of the planner. Each measures time and allocation of one
- * component in isolation.
+ * Micro-benchmarks of the components on the request path, and of the planner. Each measures time
+ * and allocation of one component in isolation.
  */
 @NullMarked
 package dev.flotilla.bench.micro;
