@@ -68,15 +68,29 @@ record ClusterSurvey(
           "The cluster is still at the level of release 0.1, which cannot be recovered.",
           "Keep the remaining disks as they are.");
     }
-    ClusterSurvey survey =
-        new ClusterSurvey(
-            known, addresses, new NodeReports(statuses), inspections, new TreeSet<>());
-    lostNames.forEach(name -> survey.lost.add(survey.node(name).getId()));
-    known.nodes().values().stream()
-        .filter(node -> isRemoved(node) && !survey.hasReturned(node))
-        .forEach(node -> survey.lost.add(node.getId()));
-    survey.requireLostNodesOff();
-    return survey;
+    return new ClusterSurvey(
+            known, addresses, new NodeReports(statuses), inspections, new TreeSet<>())
+        .givingUp(lostNames);
+  }
+
+  /** The same with the state that {@code meta} has, which the nodes may not have seen yet. */
+  ClusterSurvey with(ClusterState newer, List<String> lostNames) {
+    return new ClusterSurvey(newer, addresses, reports, inspections, lost).givingUp(lostNames);
+  }
+
+  /** The same with new statuses. */
+  ClusterSurvey askAgain(RecoveryPorts ports) {
+    NodeReports now = new NodeReports(ports.statuses(addresses));
+    return new ClusterSurvey(state, addresses, now, inspections, lost).requireLostNodesOff();
+  }
+
+  private ClusterSurvey givingUp(List<String> names) {
+    SortedSet<Integer> all = new TreeSet<>();
+    names.forEach(name -> all.add(node(name).getId()));
+    state.nodes().values().stream()
+        .filter(node -> isRemoved(node) && !hasReturned(node))
+        .forEach(node -> all.add(node.getId()));
+    return new ClusterSurvey(state, addresses, reports, inspections, all).requireLostNodesOff();
   }
 
   private static void requireRelease(NodeStatus node) {
@@ -114,7 +128,7 @@ record ClusterSurvey(
         .isPresent();
   }
 
-  private void requireLostNodesOff() {
+  private ClusterSurvey requireLostNodesOff() {
     List<Integer> running = lost.stream().filter(reports::answers).toList();
     if (!running.isEmpty()) {
       throw new RecoveryRefused(
@@ -126,10 +140,7 @@ record ClusterSurvey(
           "Stop a node for good before you give it up. Leave out of --lost one that runs on an"
               + " empty disk.");
     }
-  }
-
-  ClusterSurvey with(ClusterState newer) {
-    return new ClusterSurvey(newer, addresses, reports, inspections, lost);
+    return this;
   }
 
   /** A removed node is found too, unless another one has its name by now. */

@@ -40,7 +40,7 @@ public record GroupRecovery(
     boolean isMeta = request.group().equals(GroupView.META);
     if (!isMeta) {
       requireMeta(survey, request);
-      survey = survey.with(ports.readMeta());
+      survey = survey.with(ports.readMeta(), request.lost());
     }
     GroupSpec group = survey.group(request.group());
     GroupStanding standing = GroupStanding.of(survey, group.getId());

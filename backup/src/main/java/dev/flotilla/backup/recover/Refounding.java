@@ -13,6 +13,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
@@ -125,13 +126,7 @@ record Refounding(
 
   /** The operator may have thought for long, and the state may be large. */
   private void requireStillLost() throws IOException {
-    ClusterSurvey now =
-        ClusterSurvey.take(
-            ports,
-            survey.lost().stream()
-                .filter(node -> !ClusterSurvey.isRemoved(survey.node(survey.name(node))))
-                .map(survey::name)
-                .toList());
+    ClusterSurvey now = survey.askAgain(ports);
     GroupStanding.of(now, group.getId()).requireLost(now);
   }
 
@@ -170,6 +165,14 @@ record Refounding(
     }
   }
 
+  private boolean areRecorded() throws IOException {
+    return ports.readMeta().members(group.getId()).stream()
+        .map(Member::getNode)
+        .sorted()
+        .toList()
+        .equals(founders);
+  }
+
   /** Also waits until {@code meta} has the new members, because clients find them there. */
   private void awaitLeader(AppliedPosition origin) throws IOException {
     SortedMap<Integer, String> addresses = new TreeMap<>();
@@ -184,7 +187,7 @@ record Refounding(
               .filter(leader ->
                   leader.getMembersList().stream().allMatch(it -> it.getIncarnation() != 0))
               .isPresent();
-      if (serves && (isMeta() || membersIn(ports.readMeta()).getTerm() >= origin.term())) {
+      if (serves && (isMeta() || areRecorded())) {
         return;
       }
       ports.pause(PAUSE);

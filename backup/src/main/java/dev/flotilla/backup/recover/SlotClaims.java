@@ -10,7 +10,8 @@ import java.util.BitSet;
  *
  * @param serves whether the group has a leader. Otherwise the report is of a copy that may lag
  */
-record SlotClaims(int group, boolean serves, SlotReport report, BitSet owned, BitSet frozen) {
+record SlotClaims(
+    int group, boolean serves, SlotReport report, BitSet owned, BitSet frozen, BitSet arriving) {
 
   static SlotClaims of(int group, boolean serves, SlotReport report) {
     MoveSide outgoing = report.getOutgoing();
@@ -19,10 +20,11 @@ record SlotClaims(int group, boolean serves, SlotReport report, BitSet owned, Bi
         serves,
         report,
         BitSet.valueOf(report.getOwned().toByteArray()),
-        outgoing.getPhase() == Phase.PHASE_FROZEN ? slotsOf(outgoing) : new BitSet());
+        outgoing.getPhase() == Phase.PHASE_FROZEN ? slotsOf(outgoing) : new BitSet(),
+        slotsOf(report.getIncoming()));
   }
 
-  static BitSet slotsOf(MoveSide side) {
+  private static BitSet slotsOf(MoveSide side) {
     BitSet slots = new BitSet();
     side.getSlotsList().forEach(slots::set);
     return slots;

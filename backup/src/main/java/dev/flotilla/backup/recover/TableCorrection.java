@@ -244,7 +244,7 @@ final class TableCorrection {
     boolean gaveItAway =
         owner
             .filter(it -> it.serves() ? it.report().getEpoch() > 0 : isAhead(it))
-            .filter(it -> it.serves() || !it.incoming().getSlotsList().contains(slot))
+            .filter(it -> it.serves() || !it.arriving().get(slot))
             .isPresent();
     if (!gaveItAway) {
       return listed;
@@ -262,7 +262,7 @@ final class TableCorrection {
     return lost.stream()
         .filter(it -> it.group() != from)
         .max(
-            Comparator.comparing((SlotClaims it) -> it.incoming().getSlotsList().contains(slot))
+            Comparator.comparing((SlotClaims it) -> it.arriving().get(slot))
                 .thenComparing(it -> known.finalSlots().groupOf(slot) == it.group())
                 .thenComparingInt(SlotClaims::group))
         .map(SlotClaims::group);

@@ -30,6 +30,7 @@ import dev.flotilla.launcher.local.StartCommand;
 import dev.flotilla.launcher.local.StopCommand;
 import dev.flotilla.launcher.local.UpCommand;
 import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.recover.RecoverCommand;
 import dev.flotilla.launcher.restart.RestartCommand;
 import dev.flotilla.launcher.restore.RestoreCommand;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -63,7 +64,7 @@ public final class CommandTree {
       List.of(
           """
           up start stop restart logs node init balancer
-          get set delete scan cas incr batch lock elect watch export import backup restore
+          get set delete scan cas incr batch lock elect watch export import backup restore recover
           status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
@@ -123,6 +124,7 @@ public final class CommandTree {
       case "watch" -> withHelp(annotated(new WatchCommand(terminal)));
       case "export" -> withHelp(annotated(new ExportCommand(terminal)));
       case "import" -> withHelp(annotated(new ImportCommand(terminal)));
+      case "recover" -> withHelp(annotated(new RecoverCommand(terminal)));
       case "restore" -> withHelp(annotated(new RestoreCommand(terminal)));
       case "step-down" -> withHelp(annotated(new StepDownCommand(terminal)));
       case "upgrade" -> withHelp(annotated(new UpgradeCommand(terminal)));

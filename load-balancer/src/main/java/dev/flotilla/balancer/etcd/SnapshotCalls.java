@@ -1,13 +1,14 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.control.source.EtcdSnapshotFile;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.proto.etcd.v3.SnapshotResponse;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import dev.flotilla.proto.source.v1.EtcdSnapshotHeader;
 import dev.flotilla.range.KeyInterval;
@@ -57,10 +58,6 @@ final class SnapshotCalls implements AutoCloseable {
     KvAnswer.Failed refused = call.permit().decideSnapshot();
     if (refused != null) {
       client.onError(EtcdErrors.ofQuery(refused));
-    } else if (host.level() < Levels.V0_3) {
-      client.onError(
-          EtcdErrors.error(
-              Status.FAILED_PRECONDITION, "a snapshot needs: flotilla upgrade finalize"));
     } else if (!turns.tryAcquire()) {
       client.onError(EtcdErrors.tooManyRequests());
     } else {
@@ -153,7 +150,8 @@ final class SnapshotCalls implements AutoCloseable {
     public void write(byte[] bytes, int offset, int length) throws IOException {
       for (int sent = 0; sent < length; sent += BLOB_BYTES) {
         awaitClient();
-        if (!call.permit().permissions().mayRead(KeyInterval.ALL)) {
+        Permissions granted = call.permit().permissions();
+        if (!granted.includes(Level.OPERATE) || !granted.mayRead(KeyInterval.ALL)) {
           throw EtcdErrors.permissionDenied();
         }
         ByteString blob =

@@ -66,6 +66,15 @@ final class HandshakeTest {
   }
 
   @Test
+  void aRemovedNodeIsRefusedUnlessItHasAnotherFolder() {
+    handshake.removed().put(2, 9L);
+
+    assertThat(handshake.accept(new Handshake(2, 9, "shop").greeting(1), 2))
+        .contains("node 2 was removed from the cluster");
+    assertThat(handshake.accept(new Handshake(2, 10, "shop").greeting(1), 2)).isEmpty();
+  }
+
+  @Test
   void aNodeLearnsTheLevelFromItsOwnClusterOnly() throws IOException {
     Handshake ahead = new Handshake(2, 9, "shop");
     ahead.level().raiseLevel(3);

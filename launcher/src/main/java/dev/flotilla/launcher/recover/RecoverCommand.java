@@ -1,0 +1,212 @@
+package dev.flotilla.launcher.recover;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.recover.ArchivedLog;
+import dev.flotilla.backup.recover.GroupRecovery;
+import dev.flotilla.backup.recover.RecoveryPlan;
+import dev.flotilla.backup.recover.RecoveryRefused;
+import dev.flotilla.backup.recover.RecoveryRequest;
+import dev.flotilla.backup.restore.Floor;
+import dev.flotilla.launcher.backup.BackupFailures;
+import dev.flotilla.launcher.backup.OpenArchive;
+import dev.flotilla.launcher.backup.ProgressDisplay;
+import dev.flotilla.launcher.backup.TargetOptions;
+import dev.flotilla.launcher.backup.WorkFolder;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "recover",
+    description = {
+      "Founds a group again that has lost its majority for good. Writes may be lost.",
+      "",
+      "It takes the newest log that is left, shows its plan, and asks for the group's name.",
+      "The lost nodes are removed from the cluster, and must stay off. If meta is lost too,",
+      "recover it first. If the command is interrupted, repeat it."
+    },
+    footer = {
+      "  flotilla recover g1 --lost n2,n3 --dry-run     shows the plan",
+      "  flotilla recover meta --lost n2,n3",
+      "  flotilla recover g1 --lost n1,n2,n3 --archive /backups"
+    })
+public final class RecoverCommand implements Callable<Integer> {
+  private static final int MAX_ANSWER_BYTES = 1_024;
+
+  @Parameters(paramLabel = "GROUP", description = "The group without a majority.")
+  private String group = "";
+
+  @Option(
+      names = "--lost",
+      split = ",",
+      paramLabel = "NODE",
+      description =
+          "The nodes that are gone for good. Leave out those that run again on an empty disk.")
+  private List<String> lost = new ArrayList<>();
+
+  @Option(
+      names = "--archive",
+      paramLabel = "TARGET",
+      description = "Backups, which are used if they are newer than every surviving replica.")
+  private @Nullable String archive;
+
+  @Option(
+      names = "--generation",
+      paramLabel = "NAME",
+      description = "Which generation in the archive, if it has several recent ones.")
+  private @Nullable String generation;
+
+  @Option(
+      names = "--accept-empty-slots",
+      description = "Slots, or a keyspace, of which no copy is left start empty.")
+  private boolean acceptEmpty;
+
+  @Option(
+      names = "--open",
+      description =
+          "If no copy of meta is left, it starts without users: everybody may do everything.")
+  private boolean open;
+
+  @Option(
+      names = "--nodes",
+      split = ",",
+      paramLabel = "NODE",
+      description =
+          "The group's new voters. Default: those that are left, and others in place of the lost.")
+  private List<String> nodes = new ArrayList<>();
+
+  @Option(names = "--dry-run", description = "Shows the plan, and changes nothing.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--confirm",
+      paramLabel = "GROUP",
+      description = "The group's name once more, instead of the question.")
+  private @Nullable String confirmed;
+
+  @Option(
+      names = "--floor",
+      paramLabel = "NUMBER",
+      description =
+          "Revisions continue at this number or above. Needed only if lost writes had revisions above the microseconds since 1970.")
+  private long floor;
+
+  @Option(
+      names = "--work-dir",
+      paramLabel = "FOLDER",
+      description =
+          "Where the group is rebuilt. It needs room for three times its data. Default: the temporary folder.")
+  private @Nullable Path workDirectory;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      converter = DurationConverter.class,
+      description = "A node that is silent for this long does not answer. Default: 10s.")
+  private Duration timeout = Duration.ofSeconds(10);
+
+  @Mixin private ClusterOption cluster = new ClusterOption();
+  @Mixin private TargetOptions target = new TargetOptions();
+
+  private final Terminal terminal;
+  private final InputStream in;
+
+  public RecoverCommand(Terminal terminal) {
+    this(terminal, System.in);
+  }
+
+  RecoverCommand(Terminal terminal, InputStream in) {
+    this.terminal = terminal;
+    this.in = in;
+  }
+
+  @Override
+  public Integer call() {
+    checkOptions();
+    try (GrpcRecoveryPorts ports = new GrpcRecoveryPorts(cluster.config(), timeout);
+        OpenArchive backups = archive == null ? null : target.open(archive);
+        WorkFolder work = new WorkFolder(workDirectory);
+        RecoveryPlan plan =
+            new GroupRecovery(
+                    ports,
+                    backups == null ? null : endOf(backups.archive()),
+                    work.workspace(),
+                    ProgressDisplay.meter(terminal))
+                .plan(new RecoveryRequest(group, lost, nodes, acceptEmpty, open, floor))) {
+      plan.describe().forEach(terminal::line);
+      if (dryRun) {
+        terminal.line("Nothing was changed.");
+      } else if (!plan.isDone()) {
+        confirm();
+        carryOut(plan);
+      }
+      return ExitCode.DONE;
+    } catch (RecoveryRefused e) {
+      throw CommandFailure.failed(String.valueOf(e.getMessage()), e.advice(), e);
+    } catch (IOException e) {
+      throw BackupFailures.of(e);
+    }
+  }
+
+  private void checkOptions() {
+    if (floor < 0 || floor >= Floor.LIMIT) {
+      throw CommandFailure.usage("--floor must be from 0 to " + (Floor.LIMIT - 1) + ".", "");
+    }
+    if (generation != null && archive == null) {
+      throw CommandFailure.usage("--generation needs --archive.", "");
+    }
+    if (confirmed != null && !confirmed.equals(group)) {
+      throw CommandFailure.usage("--confirm names " + confirmed + ", not " + group + ".", "");
+    }
+  }
+
+  private ArchivedLog endOf(Archive backups) throws IOException {
+    return new ArchivedLog(backups, backups.choose(new RestoreGoal.End(), generation));
+  }
+
+  private void confirm() throws IOException {
+    if (confirmed != null) {
+      return;
+    }
+    terminal.line();
+    terminal.line(terminal.bold("To go on, type the group's name, " + group + ":"));
+    // Unbuffered, so that a script's next command finds its own input.
+    byte[] answer = new byte[MAX_ANSWER_BYTES];
+    int length = 0;
+    for (int next; length < answer.length && (next = in.read()) >= 0 && next != '\n'; ) {
+      answer[length++] = (byte) next;
+    }
+    if (!new String(answer, 0, length, StandardCharsets.UTF_8).strip().equals(group)) {
+      throw CommandFailure.failed(
+          "That is not the group's name. Nothing was changed.",
+          "A script gives it with --confirm " + group + ".");
+    }
+  }
+
+  private void carryOut(RecoveryPlan plan) {
+    try {
+      List<String> result = plan.carryOut();
+      terminal.line();
+      result.forEach(terminal::line);
+    } catch (IOException e) {
+      throw CommandFailure.failed(
+          BackupFailures.of(e).text(), "The recovery is not finished. Repeat the command.", e);
+    }
+  }
+}
