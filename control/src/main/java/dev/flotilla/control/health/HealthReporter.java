@@ -71,7 +71,7 @@ public final class HealthReporter {
     this.settings = settings;
     this.sender = new HeartbeatSender(calls, environment.ticker(), settings);
     this.recent = new RecentCounts(settings.window().toNanos(), now(), read());
-    this.balancerDueRunNanos = settings.window().toNanos();
+    this.balancerDueRunNanos = settings.connectNanos();
   }
 
   public synchronized void start() {
@@ -133,7 +133,7 @@ public final class HealthReporter {
    * @param caller the same for all heartbeats of one connection
    */
   public synchronized void heard(long caller, BalancerReport report) {
-    balancerDueRunNanos = Math.max(balancerDueRunNanos, runNanos + settings.silenceNanos());
+    balancerDueRunNanos = runNanos + settings.silenceNanos();
     if (balancers.size() < MAX_BALANCERS || balancers.containsKey(caller)) {
       BalancerReport.Builder kept = BalancerReport.newBuilder().setLink(report.getLink());
       kept.getLinkBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance());

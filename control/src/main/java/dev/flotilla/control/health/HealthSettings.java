@@ -43,6 +43,11 @@ public record HealthSettings(
     return interval.toNanos();
   }
 
+  /** A process that starts on a busy machine may need this long to connect. */
+  long connectNanos() {
+    return 3 * window.toNanos();
+  }
+
   /** A link without an answer for this long is silent. */
   long silenceNanos() {
     return 3 * intervalNanos();

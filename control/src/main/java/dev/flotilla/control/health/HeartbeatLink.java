@@ -96,10 +96,9 @@ final class HeartbeatLink {
     }
   }
 
-  /** A node that has never answered may still be starting, so it has a whole window. */
   boolean isSilent() {
     boolean isNew = fastestNanos == Long.MAX_VALUE;
-    return silentNanos >= (isNew ? settings.window().toNanos() : settings.silenceNanos());
+    return silentNanos >= (isNew ? settings.connectNanos() : settings.silenceNanos());
   }
 
   LinkReport report() {

@@ -74,6 +74,13 @@ final class HealthMonitorTest {
   }
 
   @Test
+  void aBalancerThatIsStillConnectingBlamesNobody() {
+    scene = new HealthScene(1, 3, 1, (from, to) -> from >= BALANCER && to == 1 ? 1 : 0);
+    assertNothingIsWrittenFor(ofSeconds(15));
+    assertThat(untilDegraded(1)).as("unless it never ends").isLessThan(ofSeconds(10));
+  }
+
+  @Test
   void lossBetweenANodeAndTwoBalancersCounts() {
     scene.loss = (from, to) -> from >= BALANCER && to == 2 ? 0.3 : 0;
     assertThat(untilDegraded(2)).isLessThan(ofSeconds(60));

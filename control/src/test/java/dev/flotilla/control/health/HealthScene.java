@@ -41,7 +41,7 @@ final class HealthScene {
   final Map<Integer, LongUnaryOperator> pauses = new TreeMap<>();
 
   /** The chance that a heartbeat from one process to another is lost; 1 = the link is cut. */
-  ToDoubleBiFunction<Integer, Integer> loss = (_, _) -> 0;
+  ToDoubleBiFunction<Integer, Integer> loss;
 
   /** Nodes that run, but do not answer the driver. */
   final Set<Integer> hidden = new TreeSet<>();
@@ -55,6 +55,12 @@ final class HealthScene {
   private final RouterEnvironment time;
 
   HealthScene(int groups, int nodes, long seed) {
+    this(groups, nodes, seed, (_, _) -> 0);
+  }
+
+  /** Twelve seconds after all have started. */
+  HealthScene(int groups, int nodes, long seed, ToDoubleBiFunction<Integer, Integer> firstLoss) {
+    loss = firstLoss;
     cluster = new FakeCluster(groups, nodes);
     random = new Random(seed);
     time = cluster.environment();

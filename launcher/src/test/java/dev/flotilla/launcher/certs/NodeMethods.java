@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
+import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CutsGrpc;
@@ -55,12 +56,15 @@ final class NodeMethods {
           BackupSourceGrpc.getReadCheckpointMethod(),
               Set.of(Role.BACKUP, Role.ADMIN, Role.BALANCER));
 
+  private static final Map<MethodDescriptor<?, ?>, Set<Role>> EXPECTED_FOR_HEALTH =
+      Map.of(HeartbeatsGrpc.getExchangeMethod(), Set.of(Role.NODE, Role.BALANCER));
+
   private NodeMethods() {}
 
   /** Calls each method, and closes the channel. */
   static void assertReachedAs(Role role, ManagedChannel channel) throws Exception {
     try {
-      for (var table : List.of(EXPECTED, EXPECTED_FOR_BACKUPS)) {
+      for (var table : List.of(EXPECTED, EXPECTED_FOR_HEALTH, EXPECTED_FOR_BACKUPS)) {
         for (Map.Entry<MethodDescriptor<?, ?>, Set<Role>> row : table.entrySet()) {
           assertThat(callOn(channel, row.getKey()).getCode() == Status.Code.PERMISSION_DENIED)
               .as("%s denied to %s", row.getKey().getFullMethodName(), role)

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -151,6 +152,8 @@ final class SickLeaderIT {
         assertThat(after.p50Millis()).isLessThanOrEqualTo(2 * healthy.p50Millis());
         assertThat(after.p99Millis()).isLessThanOrEqualTo(2 * healthy.p99Millis());
       }
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError("n" + sick + " is sick: " + cluster.view(cluster.ids()).health(), e);
     }
   }
 
