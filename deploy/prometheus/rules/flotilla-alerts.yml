@@ -278,12 +278,15 @@ groups:
       # An urgent step waits although none runs; or one step has run for half an hour; or steps keep failing.
       - alert: FlotillaPlacementStuck
         expr: |
-          (
-            sum by (job) (flotilla_placement_steps_waiting{rule=~"evacuate|repair|drain"}) > 0
-            unless sum by (job) (flotilla_placement_steps_running{rule=~"repair|drain"}) > 0
+          sum by (job) (flotilla_placement_steps_waiting)
+          and (
+            (
+              sum by (job) (flotilla_placement_steps_waiting{rule=~"evacuate|repair|drain"}) > 0
+              unless sum by (job) (flotilla_placement_steps_running{rule=~"repair|drain"}) > 0
+            )
+            or max by (job) (flotilla_placement_oldest_step_age_seconds) > 1800
+            or sum by (job) (increase(flotilla_placement_steps_given_up_total[15m])) > 0
           )
-          or max by (job) (flotilla_placement_oldest_step_age_seconds) > 1800
-          or sum by (job) (increase(flotilla_placement_steps_given_up_total[15m])) > 0
         for: 30m
         labels:
           severity: warning
@@ -291,12 +294,14 @@ groups:
           summary: The planner of {{ $labels.job }} makes no progress.
           description: >-
             For half an hour a repair, a drain or the transfer from a degraded node has waited in {{ $labels.job }}, or
-            steps have not ended or failed again and again. flotilla placement says why.
+            steps have not ended or failed again and again. {{ $value }} steps wait; flotilla placement says why.
           runbook_url: docs/runbook.md#flotillaplacementstuck
 
       # The maximum over time bridges the scrapes in which meta changes its leader.
       - alert: FlotillaPlacementPaused
-        expr: max by (job) (max_over_time(flotilla_placement_paused[2m])) == 1
+        expr: |
+          sum by (job) (flotilla_placement_steps_waiting)
+          and max by (job) (max_over_time(flotilla_placement_paused[2m])) == 1
         for: 6h
         labels:
           severity: warning
@@ -304,6 +309,7 @@ groups:
           summary: The planner of {{ $labels.job }} is paused.
           description: >-
             For six hours {{ $labels.job }} has replaced no dead node, and has left leaders on degraded ones.
+            {{ $value }} steps wait.
           runbook_url: docs/runbook.md#flotillaplacementpaused
 
   - name: flotilla-processes

@@ -55,12 +55,14 @@ tests:
               summary: The planner of flotilla-node makes no progress.
               description: >-
                 For half an hour a repair, a drain or the transfer from a degraded node has waited in flotilla-node, or
-                steps have not ended or failed again and again. flotilla placement says why.
+                steps have not ended or failed again and again. 2 steps wait; flotilla placement says why.
               runbook_url: docs/runbook.md#flotillaplacementstuck
 
   - name: a step does not end
     interval: 1m
     input_series:
+      - series: flotilla_placement_steps_waiting{job="flotilla-node", node="n1", rule="replicas"}
+        values: 2+0x70
       - series: flotilla_placement_oldest_step_age_seconds{job="flotilla-node", node="n1"}
         values: 0+60x70
     alert_rule_test:
@@ -73,6 +75,8 @@ tests:
   - name: a step is given up again and again
     interval: 1m
     input_series:
+      - series: flotilla_placement_steps_waiting{job="flotilla-node", node="n1", rule="replicas"}
+        values: 2+0x60
       - series: flotilla_placement_steps_given_up_total{job="flotilla-node", node="n1", rule="evacuate"}
         values: 0+2x60
     alert_rule_test:
@@ -83,6 +87,8 @@ tests:
   - name: a pause is forgotten
     interval: 1m
     input_series:
+      - series: flotilla_placement_steps_waiting{job="flotilla-node", node="n1", rule="replicas"}
+        values: 2+0x400
       - series: flotilla_placement_paused{job="flotilla-node", node="n1"}
         values: 1+0x400
       - series: flotilla_placement_paused{job="flotilla-node", node="n2"}
@@ -97,5 +103,5 @@ tests:
             exp_annotations:
               summary: The planner of flotilla-node is paused.
               description: >-
-                For six hours flotilla-node has replaced no dead node, and has left leaders on degraded ones.
+                For six hours flotilla-node has replaced no dead node, and has left leaders on degraded ones. 2 steps wait.
               runbook_url: docs/runbook.md#flotillaplacementpaused

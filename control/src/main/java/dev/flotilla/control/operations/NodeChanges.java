@@ -124,8 +124,9 @@ final class NodeChanges {
       return new Decision(change, name + " is paused already.", 0, 0, List.of());
     }
     change.put(node.toBuilder().setPaused(true).build());
-    String summary = "Pause %s: its leaderships move, and its replicas are not replaced.";
-    return new Decision(change, summary.formatted(name), 0, 0, List.of());
+    String summary =
+        "Pause %s: its leaderships move, and its replicas are not replaced.".formatted(name);
+    return new Decision(change, summary, 0, 0, List.of());
   }
 
   /** Ends the pause or the draining of a node. Replicas that have left do not return at once. */

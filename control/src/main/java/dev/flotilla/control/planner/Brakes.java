@@ -40,6 +40,7 @@ final class Brakes {
     automatic = level().or(() -> paused(settings)).or(this::manySuspect);
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // this module does not depend on that annotation
   private static Optional<String> holds(String reason, Object... values) {
     return Optional.of(reason.formatted(values));
   }

@@ -142,7 +142,7 @@ final class ShareBalance {
   /** A group that grows takes from all others, and one that shrinks gives to all others. */
   private Optional<String> disks(DraftGroup changed) {
     boolean grows = excess(changed) < 0;
-    long moved = (long) Math.max(changed.bytes, fairBytes(changed)) * STEP_PERCENT / 100;
+    long moved = Math.max(changed.bytes, Math.round(fairBytes(changed))) * STEP_PERCENT / 100;
     long bytes = grows ? moved : moved / (ring.size() - 1);
     return ring.stream()
         .filter(group -> group.equals(changed) == grows)

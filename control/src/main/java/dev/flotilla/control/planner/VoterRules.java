@@ -116,8 +116,10 @@ final class VoterRules {
           draft.add(
               PlacementRule.DRAIN, group, node, target.get(), reason, anyMove(group, target.get()));
         } else {
-          String none = "no other node answers, has disk space and is not in %s yet; start one";
-          String why = unsettled.orElse(none.formatted(group.name));
+          String none =
+              "no other node answers, has disk space and is not in %s yet; start one"
+                  .formatted(group.name);
+          String why = unsettled.orElse(none);
           draft.addBlocked(PlacementRule.DRAIN, group, node, reason, why);
         }
       }

@@ -51,6 +51,7 @@ class PlacementIT {
   }
 
   @Test
+  @SuppressWarnings("try") // the clients end before their writes are read back
   void theClusterRepairsAndBalancesItselfWithoutLosingAWrite() throws Exception {
     found();
     try (CheckedTraffic traffic = new CheckedTraffic(balancer).start(2);

@@ -86,6 +86,8 @@ final class FaultedCluster implements AutoCloseable {
     StringBuilder yaml = new StringBuilder(1024);
     // The nodes may have network namespaces of their own.
     yaml.append("admin: any\n");
+    // A fault is aimed at a node for what it leads and hosts.
+    yaml.append("placement: {paused: true}\n");
     yaml.append("cluster: ").append(NAME);
     yaml.append(SuiteSecurity.ON ? "\ntls: tls" : "\ninsecure: true");
     yaml.append("\ndata-dir: ").append(directory).append("\ngroups:\n");

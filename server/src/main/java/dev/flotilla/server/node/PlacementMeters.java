@@ -9,7 +9,8 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.raft.NodeHandler;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -21,7 +22,6 @@ import org.slf4j.LoggerFactory;
  */
 final class PlacementMeters implements PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementMeters.class);
-  private static final int RULES = PlacementRule.values().length;
 
   private record Last(Plan plan, boolean paused) {
     static final Last NONE =
@@ -34,9 +34,8 @@ final class PlacementMeters implements PlacementListener {
   private final NodeHandler node;
   private final LongSupplier wallMillis;
 
-  // By the rule's ordinal.
-  private final AtomicLongArray started = new AtomicLongArray(RULES);
-  private final AtomicLongArray givenUp = new AtomicLongArray(RULES);
+  private final Map<PlacementRule, Long> started = new ConcurrentHashMap<>();
+  private final Map<PlacementRule, Long> givenUp = new ConcurrentHashMap<>();
 
   private volatile Last last = Last.NONE;
 
@@ -52,13 +51,13 @@ final class PlacementMeters implements PlacementListener {
 
   @Override
   public void started(PlanStep step, ClusterState state) {
-    started.incrementAndGet(step.rule().ordinal());
+    started.merge(step.rule(), 1L, Long::sum);
     audit(step, "started", state);
   }
 
   @Override
   public void ended(PlanStep step, boolean done, ClusterState state) {
-    givenUp.addAndGet(step.rule().ordinal(), done ? 0 : 1);
+    givenUp.merge(step.rule(), done ? 0L : 1L, Long::sum);
     audit(step, done ? "done" : "given-up", state);
   }
 
@@ -94,11 +93,11 @@ final class PlacementMeters implements PlacementListener {
     for (PlacementRule rule : PlacementRule.values()) {
       MetricsPage of = page.with("rule", rule.text());
       of.counter(
-          "placement_steps", "Steps that the planner has started.", started.get(rule.ordinal()));
+          "placement_steps", "Steps that the planner has started.", started.getOrDefault(rule, 0L));
       of.counter(
           "placement_steps_given_up",
           "Steps that did not reach their target; they are planned again.",
-          givenUp.get(rule.ordinal()));
+          givenUp.getOrDefault(rule, 0L));
       of.gauge(
           "placement_steps_running",
           "Steps of the planner that run.",

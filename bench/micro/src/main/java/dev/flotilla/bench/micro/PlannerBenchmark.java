@@ -25,6 +25,7 @@ import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -48,7 +49,7 @@ public class PlannerBenchmark extends MicroBenchmark {
   public String cluster;
 
   private final SortedMap<String, MetaCopy.Entry> records = new TreeMap<>();
-  private final SortedMap<Integer, NodeStatus.Builder> statuses = new TreeMap<>();
+  private final Map<Integer, NodeStatus.Builder> statuses = new TreeMap<>();
   private ClusterState state;
   private NodeReports reports;
   private HealthView health;
