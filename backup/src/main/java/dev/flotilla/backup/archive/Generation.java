@@ -40,6 +40,10 @@ public record Generation(
     return backups.isEmpty() ? inventory.getCluster() : backups.getLast().getCluster();
   }
 
+  public boolean hasInventory() {
+    return !inventory.getLease().isEmpty();
+  }
+
   public long storedBytes() {
     return objects.stream().mapToLong(Target.Listed::size).sum();
   }
@@ -80,9 +84,10 @@ public record Generation(
       return Optional.empty();
     }
     LogChainListing chain = chain(backup.getChain());
-    long recorded = recordedSequence(backup.getChain());
+    // A listing may have a segment that was written meanwhile, yet lack the one before it.
+    long certain = hasInventory() ? recordedSequence(backup.getChain()) : chain.lastSequence();
     long absent = chain.firstAbsent(backup.getNextSequence());
-    return absent > Math.max(recorded, chain.lastSequence())
+    return absent > certain
         ? Optional.empty()
         : Optional.of(
             ArchiveException.missing(SegmentName.describe(name, backup.getChain(), absent)));

@@ -153,8 +153,7 @@ final class PointChoice {
       boolean laterBackup =
           !generation.backupIds().tailSet(furthest.getId() + "+").stream()
               .allMatch(id -> generation.backups().stream().anyMatch(it -> it.getId().equals(id)));
-      boolean noInventory =
-          generation.equals(newest) && generation.inventory().getLease().isEmpty();
+      boolean noInventory = generation.equals(newest) && !generation.hasInventory();
       if (laterBackup || noInventory) {
         problems.addAll(generation.problems());
       }

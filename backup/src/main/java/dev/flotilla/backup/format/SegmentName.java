@@ -47,8 +47,8 @@ public record SegmentName(
     boolean cuts = name.group(5) != null;
     return Optional.of(
         new SegmentName(
-            name.group(1),
-            name.group(2),
+            name.group(1).intern(), // a listing may have a million names
+            name.group(2).intern(),
             Long.parseLong(name.group(3)),
             Long.parseLong(name.group(4)),
             cuts ? Long.parseLong(name.group(5)) : 0,

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** The service of {@code backup run}; the package's text describes its tasks. */
 public final class ArchiveService {
   private static final Duration IDLE = Duration.ofMillis(100);
+  private static final Duration LEVEL_EVERY = Duration.ofMinutes(1);
 
   /** With a backlog, the inventory and the cluster hear of this many segments at once. */
   private static final int UPLOAD_BATCH = 8;
@@ -49,6 +50,7 @@ public final class ArchiveService {
 
   // Each belongs to one task.
   private int level;
+  private long levelNanos;
   private boolean spoolWasFull;
   private @Nullable SegmentName notEntered;
   private long pruneAtNanos;
@@ -86,6 +88,7 @@ public final class ArchiveService {
       gap(resumed.gapReason());
     }
     pruneAtNanos = clock.nanoTime();
+    levelNanos = clock.nanoTime();
     collecting =
         new ServiceTask("collecting the log", this::collect, settings.cutEvery(), clock, log);
     uploading = new ServiceTask("uploading the log", this::upload, settings.cutEvery(), clock, log);
@@ -134,7 +137,7 @@ public final class ArchiveService {
       ArchivedCut cut = null;
       try {
         cut = CutFormat.archived(cut());
-        level = session.source().layout().getLevel().getLevel();
+        refreshLevel();
       } catch (SourceException e) {
         noCut = e;
       }
@@ -146,6 +149,14 @@ public final class ArchiveService {
     }
     Duration left = settings.cutEvery().minusNanos(clock.nanoTime() - began);
     return left.isPositive() ? left : Duration.ZERO;
+  }
+
+  /** It asks every node and waits for those that are down, so not in every round. */
+  private void refreshLevel() throws SourceException {
+    if (clock.nanoTime() - levelNanos >= LEVEL_EVERY.toNanos()) {
+      levelNanos = clock.nanoTime();
+      level = session.source().layout().getLevel().getLevel();
+    }
   }
 
   private Cut cut() throws SourceException {

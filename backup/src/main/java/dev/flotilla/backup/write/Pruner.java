@@ -68,9 +68,13 @@ public final class Pruner {
     RetentionPlan plan = RetentionPlan.without(other, other.backupIds(), "");
     if (!dryRun) {
       String inventory = ObjectNames.inventory(other.name());
-      session.put(
-          inventory,
-          other.inventory().toBuilder().clearBackups().clearChains().build().toByteArray());
+      try {
+        session.put(
+            inventory,
+            other.inventory().toBuilder().clearBackups().clearChains().build().toByteArray());
+      } catch (ArchiveException _) {
+        session.delete(inventory); // the target may be full
+      }
       delete(other, plan);
       session.delete(inventory);
     }
@@ -80,9 +84,17 @@ public final class Pruner {
   private RetentionPlan carryOut(Generation found, RetentionPlan plan) throws IOException {
     if (!dryRun && !found.objects().isEmpty()) {
       checkMergedSegments(found, plan);
-      session.completeInventory(found);
-      session.withdraw(plan.backups(), plan.chains());
+      try {
+        session.withdraw(found, plan.backups(), plan.chains());
+      } catch (ArchiveException e) {
+        if (plan.backups().isEmpty() && plan.objects().isEmpty()) {
+          throw e;
+        }
+        // A full target has no room for a new inventory, and the old one would soon be wrong.
+        session.delete(ObjectNames.inventory(found.name()));
+      }
       delete(found, plan);
+      session.withdraw(found, plan.backups(), plan.chains());
     }
     return plan;
   }

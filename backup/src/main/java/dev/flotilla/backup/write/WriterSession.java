@@ -152,14 +152,16 @@ public final class WriterSession implements AutoCloseable {
    * that a generation never lacks an inventory.
    */
   public void completeInventory(Generation found) throws IOException {
-    changeInventory(next -> {
-      found.backups().stream()
-          .map(BackupManifest::getId)
-          .filter(id -> !next.getBackupsList().contains(id))
-          .toList()
-          .forEach(next::addBackups);
-      found.chains().forEach((chain, listing) -> extend(next, chain, listing.lastSequence()));
-    });
+    changeInventory(next -> complete(next, found));
+  }
+
+  private static void complete(Inventory.Builder inventory, Generation found) {
+    for (BackupManifest backup : found.backups()) {
+      if (!inventory.getBackupsList().contains(backup.getId())) {
+        inventory.addBackups(backup.getId());
+      }
+    }
+    found.chains().forEach((chain, listing) -> extend(inventory, chain, listing.lastSequence()));
   }
 
   public void enterBackup(String id) throws IOException {
@@ -171,8 +173,9 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /** Takes backups and whole chains out of the inventory, before they are deleted. */
-  void withdraw(Set<String> backups, Set<String> chains) throws IOException {
+  void withdraw(Generation found, Set<String> backups, Set<String> chains) throws IOException {
     changeInventory(next -> {
+      complete(next, found);
       List<String> keptBackups =
           next.getBackupsList().stream().filter(id -> !backups.contains(id)).toList();
       List<ChainExtent> keptChains =

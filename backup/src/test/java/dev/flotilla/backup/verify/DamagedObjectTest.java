@@ -122,6 +122,20 @@ final class DamagedObjectTest {
   }
 
   @Test
+  void aListingThatRacesWithUploadsShowsNoDamage() throws IOException {
+    ArchiveRig rig = new ArchiveRig();
+    rig.start();
+    rig.rounds(2);
+    ArchiveRig listed = new ArchiveRig(rig.cluster, rig.target.objects.copy());
+    rig.rounds(2);
+    String newest =
+        rig.target.names().stream().filter(name -> name.contains("/log/")).toList().getLast();
+    listed.target.objects.put(newest, rig.target.objects.get(newest).orElseThrow());
+    listed.assertIntact();
+    assertThat(listed.cuts()).hasSize(2);
+  }
+
+  @Test
   void oneRunNamesAllDamage() throws IOException {
     ArchiveRig rig = archive();
     List<String> harmed =

@@ -162,7 +162,7 @@ final class BackupJobTest {
     rig.rounds(2);
     List<Long> known = rig.cuts();
     rig.cluster.level = Levels.NEWEST + 1;
-    rig.rounds(1);
+    rig.rounds(10);
     assertThatThrownBy(() -> rig.restore(new RestoreGoal.End()))
         .hasMessageContaining("knows only levels up to");
     rig.assertRestores(known);

@@ -81,6 +81,16 @@ final class PrunerTest {
   }
 
   @Test
+  void aTargetThatIsFullCanBePruned() throws IOException {
+    backUpAndWaitADay();
+    String last = backUpAndWaitADay();
+    rig.target.capacity = rig.target.bytes();
+    rig.prune(Duration.ofSeconds(1));
+    assertThat(rig.generation().backupIds()).containsExactly(last);
+    rig.assertIntact();
+  }
+
+  @Test
   void aDryRunWritesNothing() throws IOException {
     String first = backUpAndWaitADay();
     backUpAndWaitADay();
