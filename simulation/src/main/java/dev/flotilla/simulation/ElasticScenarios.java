@@ -33,19 +33,22 @@ final class ElasticScenarios {
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
             .drawWithChanges(profile.faults);
-    ClusterPlan cluster =
-        new ClusterPlan(
-            topology,
-            Scenarios.raft(random.split()),
-            new WalOptions(64 << 10, 16 << 10),
-            limits(random.split()),
-            new SnapshotExchange.Options(
-                8 << 10 << random.nextInt(3), 1 + random.nextInt(6), 0, 300_000_000L),
-            random.nextInt(3) * 100,
-            (1L << random.nextInt(8)) * 10_000,
-            100 + random.nextInt(1_500));
+    ClusterPlan cluster = cluster(topology, random);
     return new Scenario(
         seed, Scenario.Store.BOTH, cluster, links, workload(random.split()), faults, chaosMillis);
+  }
+
+  static ClusterPlan cluster(Topology topology, SplittableRandom random) {
+    return new ClusterPlan(
+        topology,
+        Scenarios.raft(random.split()),
+        new WalOptions(64 << 10, 16 << 10),
+        limits(random.split()),
+        new SnapshotExchange.Options(
+            8 << 10 << random.nextInt(3), 1 + random.nextInt(6), 0, 300_000_000L),
+        random.nextInt(3) * 100,
+        (1L << random.nextInt(8)) * 10_000,
+        100 + random.nextInt(1_500));
   }
 
   private static Topology topology(SplittableRandom random) {

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation;
 
+import java.util.EnumSet;
+import java.util.Set;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.ClusterPlan;
@@ -13,6 +15,7 @@ import java.util.List;
  * @param seed the source of all randomness in the run
  * @param store the state machine type of the groups
  * @param chaosMillis when all faults end; injection starts at one second
+ * @param services what a cluster with a control plane runs besides an operator's orders
  */
 public record Scenario(
     long seed,
@@ -21,7 +24,8 @@ public record Scenario(
     LinkConditions links,
     WorkloadPlan workload,
     List<Fault> faults,
-    int chaosMillis) {
+    int chaosMillis,
+ Set<Service> services) {
 
   /** The state machines that a group may have. */
   public enum Store {
@@ -31,19 +35,29 @@ public record Scenario(
     BOTH
   }
 
+  /** The parts of the product that a run may switch on. */
+  public enum Service {
+    /** Health and the planner. */
+    PLANNER
+  }
+
   public Scenario {
     faults = List.copyOf(faults);
   }
 
+  public Scenario(long seed, Store store, ClusterPlan cluster, LinkConditions links, WorkloadPlan workload, List<Fault> faults, int chaosMillis) {
+    this(seed, store, cluster, links, workload, faults, chaosMillis, EnumSet.noneOf(Service.class));
+  }
+
   Scenario withFaults(List<Fault> others) {
-    return new Scenario(seed, store, cluster, links, workload, others, chaosMillis);
+    return new Scenario(seed, store, cluster, links, workload, others, chaosMillis, services);
   }
 
   Scenario withWorkload(WorkloadPlan other) {
-    return new Scenario(seed, store, cluster, links, other, faults, chaosMillis);
+    return new Scenario(seed, store, cluster, links, other, faults, chaosMillis, services);
   }
 
   Scenario withLinks(LinkConditions other) {
-    return new Scenario(seed, store, cluster, other, workload, faults, chaosMillis);
+    return new Scenario(seed, store, cluster, other, workload, faults, chaosMillis, services);
   }
 }

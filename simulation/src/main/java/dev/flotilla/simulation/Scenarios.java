@@ -1,5 +1,6 @@
 package dev.flotilla.simulation;
 
+import java.util.stream.Stream;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;
@@ -30,6 +31,9 @@ public final class Scenarios {
   private Scenarios() {}
 
   public static Scenario draw(long seed, Profile profile) {
+    if (profile == Profile.PLACEMENT) {
+      return PlacementScenarios.draw(seed, profile);
+    }
     if (profile.store == Store.BOTH) {
       return ElasticScenarios.draw(seed, profile);
     }
@@ -152,8 +156,13 @@ public final class Scenarios {
      */
     ELASTIC(
         Store.BOTH,
-        EnumSet.complementOf(EnumSet.of(Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP)),
-        true);
+        kinds(Fault.Kind.KILL, Fault.Kind.SATURATED_SLOT, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP),
+        true),
+    /**
+     * Health and the planner. Wall clocks agree, because the checks date a step by its driver's
+     * clock. Slots move only to even out bytes.
+     */
+    PLACEMENT(Store.BOTH, placementFaults(), true);
 
     private final Store store;
     final Set<Fault.Kind> faults;
@@ -163,6 +172,22 @@ public final class Scenarios {
       this.store = store;
       this.faults = faults;
       this.badLinks = badLinks;
+    }
+
+    /** A range of kinds, with some left out. */
+    private static Set<Fault.Kind> kinds(Fault.Kind first, Fault.Kind last, Fault.Kind... without) {
+      Set<Fault.Kind> kinds = EnumSet.range(first, last);
+      Stream.of(without).forEach(kinds::remove);
+      return kinds;
+    }
+
+    private static Set<Fault.Kind> placementFaults() {
+      Set<Fault.Kind> kinds =
+          kinds(Fault.Kind.KILL, Fault.Kind.TRANSFER, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP);
+      kinds.addAll(kinds(Fault.Kind.DEATH, Fault.Kind.BALANCE_BYTES));
+      kinds.addAll(
+          List.of(Fault.Kind.ADD_EMPTY_GROUP, Fault.Kind.DRAIN_NODE, Fault.Kind.SECOND_DRIVER));
+      return kinds;
     }
   }
 }

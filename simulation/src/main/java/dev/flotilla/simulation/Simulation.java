@@ -1,5 +1,6 @@
 package dev.flotilla.simulation;
 
+import dev.flotilla.simulation.control.SimulatedPlacement;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
 import dev.flotilla.simulation.check.MetaChecker;
@@ -75,7 +76,11 @@ public final class Simulation {
         };
     ControlFaults controlFaults = null;
     if (workload instanceof ElasticWorkload elastic) {
-      this.control = new SimulatedControlPlane(world, meta, machines.kvSettings().toProto());
+      SimulatedPlacement placement =
+          scenario.services().contains(Scenario.Service.PLANNER)
+              ? new SimulatedPlacement(world, meta, scenario.links())
+              : null;
+      this.control = new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
       controlFaults = new ControlFaults(world, control, elastic::saturate);
     } else {
       this.control = null;
@@ -166,7 +171,7 @@ public final class Simulation {
       }
       convergence.checkEqualStates();
       if (control != null) {
-        control.checkTrimmed();
+        control.checkAtRest();
       }
     }
   }

@@ -52,7 +52,7 @@ class ElasticSimulationTest {
       assertThat(marks.hits().keySet())
           .containsAll(
               Stream.of(Mark.values())
-                  .filter(Mark::isOfControlPlane)
+                  .filter(Mark::isOfOrders)
                   .filter(
                       mark -> mark != Mark.POWER_LOST_IN_TRIM) // rare, so it has a test of its own
                   .toList());

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.check;
 
+import java.util.function.BiConsumer;
 import static dev.flotilla.simulation.world.Protobufs.parse;
 
 import dev.flotilla.client.meta.MetaCopy;
@@ -38,6 +39,7 @@ public final class MetaChecker implements CommandChecker {
   /** The last record of every move that has begun, by id. */
   private final Map<Long, Move> moves = new TreeMap<>();
 
+  private final List<BiConsumer<ClusterState, ClusterState>> checks = new ArrayList<>();
   private @Nullable ClusterState state;
 
   public MetaChecker(Marks marks) {
@@ -47,6 +49,11 @@ public final class MetaChecker implements CommandChecker {
   /** As of the newest entry that some replica has applied; null before the cluster is founded. */
   public @Nullable ClusterState state() {
     return state;
+  }
+
+  /** Adds a check of each change, which gets the states before and after it. */
+  public void onChange(BiConsumer<ClusterState, ClusterState> check) {
+    checks.add(check);
   }
 
   /** Null when no move has this id. */
@@ -87,6 +94,7 @@ public final class MetaChecker implements CommandChecker {
     if (before != null) {
       checkTable(before, after, checkMoves(before, after));
       checkGroups(before, after);
+      checks.forEach(check -> check.accept(before, after));
     }
   }
 

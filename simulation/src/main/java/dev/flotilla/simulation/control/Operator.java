@@ -1,5 +1,12 @@
 package dev.flotilla.simulation.control;
 
+import dev.flotilla.control.NodeCalls;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.simulation.check.PlacementLimits;
+import dev.flotilla.simulation.world.Host;
+import java.util.Map;
+import java.util.Objects;
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.ChangeResult;
@@ -32,18 +39,25 @@ public final class Operator {
   private static final int MAX_WEIGHT = 3;
   private static final int MAX_ADDED_GROUPS = 4;
   private static final int REPLICAS = 3;
+  private static final long LOOK_AGAIN_MILLIS = 300;
+
+  /** The settings that faults change for a while. */
+  private static final List<String> TEMPORARY_SETTINGS =
+      List.of("paused", "max-replicas", "min-uneven-bytes");
 
   private record Order(RouterProcess process, CompletableFuture<?> done) {}
 
   private final World world;
   private final MetaChecker meta;
+  private final Function<RouterProcess, NodeCalls> calls;
   private final List<Order> orders = new ArrayList<>();
   private int added;
 
   /** The only node that is ever drained, so that its replicas always have a place; 0 = none yet. */
   private int drained;
 
-  Operator(World world, MetaChecker meta) {
+  Operator(World world, MetaChecker meta, Function<RouterProcess, NodeCalls> calls) {
+    this.calls = calls;
     this.world = world;
     this.meta = meta;
   }
@@ -91,14 +105,57 @@ public final class Operator {
   }
 
   public void drainNode(int node) {
-    if (world.topology().nodes() > REPLICAS) {
+    long started = world.hosts().stream().filter(host -> host.startCount() > 0).count();
+    long gone = world.hosts().stream().filter(Host::isGone).count();
+    // The nodes that stay must hold every group, and at most a third of them may be gone.
+    if (started - gone > REPLICAS && 3 * gone < started) {
       drained = drained == 0 ? node : drained;
       order(operations -> operations.removeNode("n" + drained, ChangeOptions.DEFAULT));
     }
   }
 
   public void resumeNode() {
-    order(operations -> operations.resumeNode("n" + drained, ChangeOptions.DEFAULT));
+    resumeNode(drained);
+  }
+
+  public boolean hasDrained() {
+    return drained != 0;
+  }
+
+  public void pauseNode(int node) {
+    order(operations -> operations.pauseNode("n" + node, ChangeOptions.DEFAULT));
+  }
+
+  /** Ends a pause, and also a drain. */
+  public void resumeNode(int node) {
+    order(operations -> operations.resumeNode("n" + node, ChangeOptions.DEFAULT));
+  }
+
+  public void set(String key, String value) {
+    order(operations -> operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
+  }
+
+  /** Gives a setting its usual value again. */
+  public void reset(String key) {
+    set(key, usual(key));
+  }
+
+  private static String usual(String key) {
+    return Objects.requireNonNull(PlacementLimits.PLACEMENT.all().get(key));
+  }
+
+  /** Keeps taking back pauses and limits: an order may fail, or take effect late. */
+  void releasePlanner() {
+    ClusterState state = meta.state();
+    if (state != null && !isBusy()) {
+      state.nodes().values().stream()
+          .filter(NodeSpec::getPaused)
+          .forEach(node -> resumeNode(node.getId()));
+      TEMPORARY_SETTINGS.stream()
+          .filter(key -> !PlacementLimits.setting(state, key).equals(usual(key)))
+          .forEach(this::reset);
+    }
+    world.afterMillis(LOOK_AGAIN_MILLIS, this::releasePlanner);
   }
 
   /** The groups that may be changed. The workload needs the first keyspace. */
@@ -114,19 +171,19 @@ public final class Operator {
     return names.isEmpty() ? Optional.empty() : Optional.of(names.get(number % names.size()));
   }
 
-  private void order(Function<ClusterOperations, CompletableFuture<ChangeResult>> change) {
+  private void order(Function<ClusterOperations, CompletableFuture<?>> change) {
     RouterProcess process = world.balancers().getFirst().process();
     ClusterOperations operations =
         new ClusterOperations(
             StateStore.in(process.meta()),
-            new SimulatedNodeCalls(world, process),
+            calls.apply(process),
             () -> world.timeline().nowNanos() / 1_000_000);
     orders.add(new Order(process, change.apply(operations).whenComplete(this::answered)));
   }
 
-  private void answered(@Nullable ChangeResult result, @Nullable Throwable failure) {
+  private void answered(@Nullable Object result, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    world.trace().note(0, result != null ? result.summary() : String.valueOf(cause));
+    world.trace().note(0, String.valueOf(result != null ? result : cause));
     world.marks().hitIf(cause instanceof RefusedChange, Mark.CHANGE_REFUSED);
     if (cause != null && !(cause instanceof RefusedChange || cause instanceof MetaException)) {
       world.report(new Violation("a change is made or refused", cause.toString(), cause));

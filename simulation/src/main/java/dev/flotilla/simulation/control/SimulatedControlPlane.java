@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.control;
 
+import dev.flotilla.simulation.world.RouterProcess;
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.control.move.MoveSettings;
 import dev.flotilla.control.state.ClusterState;
@@ -40,9 +42,17 @@ public final class SimulatedControlPlane {
   private final MoveSettings moveSettings;
   private final StepInterceptor steps;
   private final Operator operator;
+  private final @Nullable SimulatedPlacement placement;
   private final Map<Integer, SimulatedNodeControl> nodes = new TreeMap<>();
 
-  public SimulatedControlPlane(World world, MetaChecker meta, Settings settings) {
+  /** Of the last state whose table was found equal to the ring. */
+  private long settledRevision;
+
+  /**
+   * @param placement null = only an operator's orders run
+   */
+  public SimulatedControlPlane(World world, MetaChecker meta, Settings settings, @Nullable SimulatedPlacement placement) {
+    this.placement = placement;
     this.world = world;
     this.meta = meta;
     Topology topology = world.topology();
@@ -51,10 +61,10 @@ public final class SimulatedControlPlane {
             topology.layout(),
             topology.ring(),
             settings,
-            world.hosts().stream().map(host -> node(host.id())).toList());
+            IntStream.rangeClosed(1, topology.firstNodes()).mapToObj(this::node).toList());
     this.moveSettings = moveSettings(world.randomStream(21_001, 0));
     this.steps = new StepInterceptor(world, meta);
-    this.operator = new Operator(world, meta);
+    this.operator = new Operator(world, meta, this::calls);
     world.onStart(this::started);
   }
 
@@ -72,11 +82,12 @@ public final class SimulatedControlPlane {
         MoveSettings.DEFAULT.freezeLimit());
   }
 
-  static NodeSpec node(int id) {
+  NodeSpec node(int id) {
     return NodeSpec.newBuilder()
         .setId(id)
         .setName("n" + id)
         .setAddress(Topology.address(id))
+        .setZone(world.topology().zone(id))
         .build();
   }
 
@@ -95,6 +106,26 @@ public final class SimulatedControlPlane {
 
   MoveSettings moveSettings() {
     return moveSettings;
+  }
+
+  @Nullable SimulatedPlacement placement() {
+    return placement;
+  }
+
+  /** The calls of one process to the nodes. */
+  SimulatedNodeCalls calls(RouterProcess caller) {
+    return new SimulatedNodeCalls(
+        world, caller, placement == null ? status -> status : placement.health()::withReport);
+  }
+
+  /** Ends the faults of the control plane, and takes back the orders that hold the planner. */
+  public void heal() {
+    steps.heal();
+    stopExtraDrivers();
+    if (placement != null) {
+      placement.healed();
+      operator.releasePlanner();
+    }
   }
 
   public StepInterceptor steps() {
@@ -126,7 +157,7 @@ public final class SimulatedControlPlane {
     for (Move move : state.moves().values()) {
       missing.add("a move is open: " + Protobufs.oneLine(move.toBuilder().clearSlots().build()));
     }
-    if (missing.isEmpty() && !state.slots().owners().equals(state.wantedSlots().owners())) {
+    if (missing.isEmpty() && !equalsRing(state)) {
       missing.add("the table differs from the ring");
     }
     for (GroupSpec spec : state.specs().values()) {
@@ -144,11 +175,31 @@ public final class SimulatedControlPlane {
     state.nodes().values().stream()
         .filter(node -> node.getState() == NodeState.NODE_STATE_DRAINING)
         .forEach(node -> missing.add(node.getName() + " is draining"));
+    if (placement != null) {
+      missing.addAll(placement.missing(state));
+    }
     return missing;
   }
 
+  /** Placing all slots takes long, so each state is compared once. */
+  private boolean equalsRing(ClusterState state) {
+    if (settledRevision != state.revision()
+        && state.slots().owners().equals(state.wantedSlots().owners())) {
+      settledRevision = state.revision();
+    }
+    return settledRevision == state.revision();
+  }
+
+  /** Is called some seconds after nothing was {@link #missing}. */
+  public void checkAtRest() {
+    checkTrimmed();
+    if (placement != null) {
+      placement.checkAtRest();
+    }
+  }
+
   /** Checks that no group has kept a record of a slot that the table gives to another. */
-  public void checkTrimmed() {
+  private void checkTrimmed() {
     SlotTable slots = Objects.requireNonNull(meta.state()).slots();
     for (int group : world.groups()) {
       Host leader = world.leader(group);

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.control;
 
+import java.util.function.UnaryOperator;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
@@ -14,8 +15,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** The admin calls of one process to the nodes, over the simulated network. */
-record SimulatedNodeCalls(World world, RouterProcess caller) implements NodeCalls {
+/**
+ * The admin calls of one process to the nodes, over the simulated network.
+ *
+ * @param withHealth adds a node's health report to its status
+ */
+record SimulatedNodeCalls(World world, RouterProcess caller, UnaryOperator<NodeStatus> withHealth) implements NodeCalls {
   private static final long STATUS_TIMEOUT_NANOS = 1_000_000_000L;
   private static final long KEEP_ALIVE_NANOS = 500_000_000L;
 
@@ -25,10 +30,15 @@ record SimulatedNodeCalls(World world, RouterProcess caller) implements NodeCall
         call(
             node,
             (runtime, reply) -> {
-              var _ = runtime.status(false).thenAccept(reply);
+              var _ = runtime.status(false).thenApply(withHealth).thenAccept(delayed(node, reply));
             });
     caller.after(STATUS_TIMEOUT_NANOS, () -> answer.complete(Optional.empty()));
     return answer;
+  }
+
+  private Consumer<NodeStatus> delayed(int node, Consumer<NodeStatus> reply) {
+    long nanos = world.host(node).troubles().reportDelayNanos();
+    return nanos == 0 ? reply : status -> world.timeline().after(nanos, () -> reply.accept(status));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.control;
 
+import java.util.Optional;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.control.RouterGroupCalls;
@@ -61,6 +62,10 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   }
 
   void start() {
+    SimulatedPlacement placement = plane.placement();
+    if (placement != null) {
+      placement.health().start(host, process, () -> Optional.ofNullable(state));
+    }
     runtime
         .events()
         .follow(event -> {
@@ -104,12 +109,12 @@ final class SimulatedNodeControl implements NodeAgent.Node {
 
   private void register() {
     NodeSpec self =
-        SimulatedControlPlane.node(host.id()).toBuilder()
+        plane.node(host.id()).toBuilder()
             .setIncarnation(runtime.incarnation())
             .build();
     var _ =
         new ClusterOperations(
-                store, new SimulatedNodeCalls(world, process), host.clock()::wallMillis)
+                store, plane.calls(process), host.clock()::wallMillis)
             .register(self)
             .whenComplete((_, failure) -> {
               if (failure != null && !(failure.getCause() instanceof RefusedChange)) {
@@ -166,13 +171,17 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   @Override
   public ClusterDriver newDriver() {
     StepInterceptor steps = plane.steps();
+    SimulatedPlacement placement = plane.placement();
     return new ClusterDriver(
         steps.wrap(store, process),
         steps.wrap(new RouterGroupCalls(process.router()), process),
-        new SimulatedNodeCalls(world, process),
-        process.environment(),
-        process,
+        plane.calls(process), process.environment(), this::onDriverThread,
         new MoveOptions(host.clock()::wallMillis, plane.moveSettings(), MoveListener.NONE),
-        PlacementOptions.PAUSED);
+        placement == null ? PlacementOptions.PAUSED : placement.options());
+  }
+
+  private void onDriverThread(Runnable task) {
+    long stalledNanos = host.troubles().driverStalledUntilNanos() - world.timeline().nowNanos();
+    process.after(Math.max(0, stalledNanos), task);
   }
 }

@@ -36,6 +36,10 @@ public final class ControlFaults {
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
     Operator operator = plane.operator();
+    if (fault.kind().needsPlanner()) {
+      new PlacementFaults(world, operator, nemesis).inject(fault, host);
+      return;
+    }
     StepInterceptor steps = plane.steps();
     switch (fault.kind()) {
       case ADD_GROUP -> operator.addGroup(fault.amount());
@@ -133,8 +137,7 @@ public final class ControlFaults {
   }
 
   void heal() {
-    plane.steps().heal();
-    plane.stopExtraDrivers();
+    plane.heal();
     skews.forEach(Runnable::run);
   }
 }

@@ -100,7 +100,42 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** The wall clocks of the group's nodes are off by amount milliseconds. */
     CLOCK_SKEW,
     /** Clients write to a slot of the next move as fast as they can. */
-    SATURATED_SLOT;
+    SATURATED_SLOT,
+
+    // The kinds below need the planner.
+
+    /** The machine is gone for good, if the cluster can bear that. Otherwise it is killed. */
+    DEATH,
+    /** The same for all machines of the node's zone. */
+    ZONE_DEATH,
+    /** The next machine that has never run starts. */
+    JOIN,
+    /** The process is suspended for three quarters of every 200 ms. */
+    STUTTER,
+    /** The node loses amount percent of its packets. */
+    PACKET_LOSS,
+    /** No balancer reaches the node. */
+    NO_BALANCER,
+    /** Each sync of every disk takes amount milliseconds. */
+    ALL_DISKS_SLOW,
+    /** The node's status comes amount milliseconds late. */
+    LATE_REPORTS,
+    /** Other programs use amount percent of the node's disk. */
+    CROWDED_DISK,
+    /** The driver's thread stalls, while its node works. */
+    STALLED_DRIVER,
+    /** An operator pauses the node; with amount 1, the node is also stopped meanwhile. */
+    MAINTENANCE,
+    /** An operator pauses placement. */
+    PLACEMENT_PAUSED,
+    /** An operator allows amount replicas per node. */
+    REPLICA_LIMIT,
+    /** An operator lets the planner even out the few bytes that a run has. */
+    BALANCE_BYTES;
+
+    public boolean needsPlanner() {
+      return compareTo(DEATH) >= 0;
+    }
 
     public boolean needsControlPlane() {
       return compareTo(ADD_GROUP) >= 0;

@@ -72,6 +72,39 @@ public record FaultPlanner(
     return faults;
   }
 
+  /**
+   * Draws the faults of a cluster with the planner. Most last longer than its waits, and there are
+   * few enough for it to act between them.
+   */
+  public List<Fault> drawForPlanner(Set<Kind> allowed) {
+    int keptPercent = 4 * random.nextInt(3);
+    List<Fault> faults = new ArrayList<>(draw(allowed));
+    faults.removeIf(_ -> random.nextInt(100) >= keptPercent);
+    for (int node = topology.firstNodes(); node < topology.nodes(); node++) {
+      faults.add(draw(Kind.JOIN));
+    }
+    List<Kind> lasting = List.of(Kind.KILL, Kind.PARTITION, Kind.SLOW_DISK, Kind.DISK_FULL);
+    int percent = 10 + 10 * random.nextInt(3);
+    for (Kind kind : allowed) {
+      boolean isDeath = kind == Kind.DEATH || kind == Kind.ZONE_DEATH;
+      if ((kind.needsControlPlane() || lasting.contains(kind))
+          && random.nextInt(100) < (isDeath ? 40 : percent)) {
+        Fault fault = draw(kind);
+        int amount = kind == Kind.SLOW_DISK ? 110 + random.nextInt(60) : fault.amount();
+        faults.add(
+            new Fault(
+                kind,
+                fromMillis + random.nextInt((toMillis - fromMillis) * 2 / 3),
+                1_000 + random.nextInt(7_000),
+                fault.node(),
+                fault.group(),
+                amount));
+      }
+    }
+    faults.sort(Comparator.comparingInt(Fault::atMillis));
+    return faults;
+  }
+
   private Fault draw(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
     int group = pick(topology.groups().keySet());
@@ -85,7 +118,7 @@ public record FaultPlanner(
         };
     int amount =
         switch (kind) {
-          case POWER_LOSS, ONE_WAY, DRAIN_NODE -> random.nextInt(2);
+          case POWER_LOSS, ONE_WAY, DRAIN_NODE, MAINTENANCE -> random.nextInt(2);
           case POWER_CUT_INSIDE -> 1 + random.nextInt(40);
           case PARTITION, BRIDGE -> random.nextInt(1 << topology.nodes() + topology.balancers());
           case STRAND -> random.nextInt(topology.balancers());
@@ -100,6 +133,13 @@ public record FaultPlanner(
               random.nextInt(StepTarget.COUNT);
           case STEP_TROUBLE -> 5 + random.nextInt(60);
           case CLOCK_SKEW -> random.nextInt(-400, 400);
+          case PACKET_LOSS -> 3 + random.nextInt(10);
+          case ALL_DISKS_SLOW -> 110 + random.nextInt(60);
+          case LATE_REPORTS -> 100 + random.nextInt(2_000);
+          case CROWDED_DISK -> 70 + random.nextInt(25);
+          case REPLICA_LIMIT -> 1 + random.nextInt(4);
+          case DEATH, ZONE_DEATH, JOIN, STUTTER, NO_BALANCER, STALLED_DRIVER -> 0;
+          case PLACEMENT_PAUSED, BALANCE_BYTES -> 0;
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->
               random.nextInt(Integer.MAX_VALUE);

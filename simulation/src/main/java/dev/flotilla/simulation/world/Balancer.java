@@ -17,6 +17,7 @@ public final class Balancer {
   private RouterProcess process;
   private boolean rightRing = true;
   private int startCount = 1;
+  private Consumer<RouterProcess> onStart = _ -> {};
 
   Balancer(World world, int id) {
     this.world = world;
@@ -35,6 +36,12 @@ public final class Balancer {
   /** The process that runs now. */
   public RouterProcess process() {
     return process;
+  }
+
+  /** Sets what runs in this process and in each later one, besides the router. */
+  public void onStart(Consumer<RouterProcess> listener) {
+    onStart = listener;
+    listener.accept(process);
   }
 
   /** Sends a request to a node; it is answered exactly once, unless this process ends before. */
@@ -98,6 +105,7 @@ public final class Balancer {
     startCount++;
     world.marks().hitOnce(Mark.BALANCER_RESTARTED);
     process = start(first);
+    onStart.accept(process);
     world.trace().event(id, "restart", startCount, 0, 0);
   }
 

@@ -30,6 +30,9 @@ public final class Host {
   /** The thread that runs the event loop. */
   public static final String LOOP = "loop";
 
+  /** A hundredth of a disk that other programs use too. */
+  private static final long DISK_PERCENT_BYTES = 1L << 30;
+
   /** One node process. */
   private record NodeProcess(
       int generation, NodeRuntime runtime, NodePort port, List<SimulatedThread> threads) {}
@@ -41,12 +44,15 @@ public final class Host {
   private final int id;
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDisk diskFaults = new HostDisk(this);
+  private final HostTroubles troubles = new HostTroubles();
   private final HostClock clock;
   private final HostReplicas replicas;
   private @Nullable RouterProcess router;
   private @Nullable NodeProcess process;
   private int startCount;
   private long pausedUntilNanos;
+  private long startedNanos;
+  private boolean off;
   private @Nullable Exit exit;
   private boolean powerCut;
   private boolean storageFailed;
@@ -58,6 +64,7 @@ public final class Host {
     this.id = id;
     this.clock = clock;
     this.replicas = new HostReplicas(world, this, machines);
+    this.off = id > world.topology().firstNodes();
     disk.setFaults(diskFaults);
   }
 
@@ -80,6 +87,40 @@ public final class Host {
 
   public HostDisk diskFaults() {
     return diskFaults;
+  }
+
+  public HostTroubles troubles() {
+    return troubles;
+  }
+
+  /** Whether the machine has not joined the cluster yet, or is gone for good. */
+  public boolean isOff() {
+    return off;
+  }
+
+  public boolean isGone() {
+    return off && startCount > 0;
+  }
+
+  /** Starts a machine that has never run. */
+  public void join() {
+    off = isGone();
+    start();
+  }
+
+  /** Ends the machine for good, without a word to its peers. */
+  public void die() {
+    off = true;
+    losePower(true);
+  }
+
+  /** 0 while the node is down. */
+  public long uptimeNanos() {
+    return process == null ? 0 : world.timeline().nowNanos() - startedNanos;
+  }
+
+  public boolean isPaused() {
+    return pausedUntilNanos > world.timeline().nowNanos();
   }
 
   /** The number of starts of the node. */
@@ -215,12 +256,23 @@ public final class Host {
     if (spaceLimited) {
       long used = Long.MAX_VALUE - disk.usableBytes();
       disk.setQuotaBytes(used + bytes);
+    } else if (troubles.usedDiskPercent() > 0) {
+      disk.setQuotaBytes((100 - troubles.usedDiskPercent()) * DISK_PERCENT_BYTES);
     }
+    boolean shared = !spaceLimited && troubles.usedDiskPercent() > 0;
+    disk.setTotalBytes(shared ? 100 * DISK_PERCENT_BYTES : 0);
+  }
+
+  /** Lets other programs use a share of a large disk. The node still has room to write. */
+  public void setUsedDiskPercent(int percent) {
+    troubles.setUsedDiskPercent(percent);
+    setFreeBytes(-1);
   }
 
   /** Ends all faults, and starts the node if it is down. */
   public void heal() {
     diskFaults.heal();
+    troubles.heal();
     setFreeBytes(-1);
     pausedUntilNanos = Math.min(pausedUntilNanos, world.timeline().nowNanos());
     if (process == null) {
@@ -232,10 +284,11 @@ public final class Host {
 
   /** Starts the node. If that fails, tries again later. */
   public void start() {
-    if (process != null) {
+    if (process != null || off) {
       return;
     }
     int generation = ++startCount;
+    startedNanos = world.timeline().nowNanos();
     powerCut = false;
     storageFailed = false;
     exit = null;

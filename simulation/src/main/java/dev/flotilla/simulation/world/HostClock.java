@@ -38,6 +38,11 @@ public final class HostClock implements Clock {
         + (timeline.nowNanos() + diskDelayNanos) / PER_MILLION;
   }
 
+  /** The instant of the timeline at which a wall clock that has never jumped shows this time. */
+  public static long timelineNanos(long wallMillis) {
+    return (wallMillis - WALL_ORIGIN_MILLIS) * PER_MILLION;
+  }
+
   public void jumpWall(long millis) {
     wallOffsetMillis += millis;
     maxWallOffsetMillis = Math.max(maxWallOffsetMillis, wallOffsetMillis);

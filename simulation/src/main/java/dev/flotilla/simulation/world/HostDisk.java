@@ -36,6 +36,10 @@ public final class HostDisk implements SimulatedDisk.Faults {
     syncNanos = nanos;
   }
 
+  public long syncNanos() {
+    return syncNanos;
+  }
+
   public boolean isSlow() {
     return syncNanos > 0;
   }

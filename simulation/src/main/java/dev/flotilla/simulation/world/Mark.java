@@ -136,15 +136,50 @@ public enum Mark {
   WATCH_RESUMED,
   WATCH_MISSED_CHANGES,
   OLD_CLIENT_LISTED,
-  OLD_CLIENT_REFUSED;
+  OLD_CLIENT_REFUSED,
+
+  // Health and the planner
+  NODE_JOINED,
+  NODE_GONE,
+  ZONE_GONE,
+  NODE_SUSPECT,
+  NODE_DECLARED_DEAD,
+  DEAD_NODE_CAME_BACK,
+  DEGRADED_FOR_ITS_DISK,
+  DEGRADED_FOR_PAUSES,
+  DEGRADED_FOR_PACKET_LOSS,
+  DEGRADED_WITHOUT_BALANCERS,
+  LEADER_EVACUATED,
+  VOTER_REPAIRED,
+  VOTER_DRAINED,
+  VOTER_SPREAD,
+  REPLICA_BALANCED,
+  LEADER_BALANCED,
+  SHARE_CHANGED,
+  REPLICA_MOVE_GIVEN_UP,
+  STEP_WAITED,
+  ENDED_WITHIN_ONE_OF_EVEN;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {
-    return compareTo(TRANSACTION_WROTE) >= 0 && !isOfControlPlane();
+    return isBetween(TRANSACTION_WROTE, WATCH_OUTRUN_BY_COMPACTION);
   }
 
   /** Whether it takes a cluster with the group {@code meta} to hit this mark. */
   public boolean isOfControlPlane() {
     return compareTo(REPLICA_OPENED_WHILE_RUNNING) >= 0;
+  }
+
+  /** Whether an operator's changes of groups and nodes hit this mark. */
+  public boolean isOfOrders() {
+    return isBetween(REPLICA_OPENED_WHILE_RUNNING, OLD_CLIENT_REFUSED);
+  }
+
+  public boolean isOfPlanner() {
+    return isBetween(NODE_JOINED, ENDED_WITHIN_ONE_OF_EVEN);
+  }
+
+  private boolean isBetween(Mark first, Mark last) {
+    return compareTo(first) >= 0 && compareTo(last) <= 0;
   }
 }

@@ -128,8 +128,7 @@ public final class RouterProcess implements Executor {
     if (ended) {
       return;
     }
-    if (Topology.isNode(endpoint)
-        && world.host(endpoint).pausedUntilNanos() > world.timeline().nowNanos()) {
+    if (Topology.isNode(endpoint) && world.host(endpoint).isPaused()) {
       after(SUSPENDED_POLL_NANOS, task);
     } else {
       task.run();

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.world;
 
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeSet;
@@ -19,6 +21,9 @@ public final class SimulatedNetwork {
   private static final int PER_MILLION = 1_000_000;
   private static final long MAX_REPLAY_NANOS = 20_000_000_000L;
 
+  /** TCP's shortest wait before it sends a lost packet again. */
+  private static final long RETRANSMISSION_NANOS = 200_000_000L;
+
   private static final class LinkState {
     long sent;
     long lastArrivalNanos;
@@ -28,6 +33,10 @@ public final class SimulatedNetwork {
   private final DeterministicRandom random;
   private final Map<Long, LinkState> links = new HashMap<>();
   private final TreeSet<Long> cuts = new TreeSet<>();
+  
+  /** By endpoint. */
+  private final Map<Integer, Integer> packetLossPercent = new TreeMap<>();
+
   private final Marks marks;
   private LinkConditions conditions = LinkConditions.CALM;
   private boolean healed;
@@ -49,6 +58,19 @@ public final class SimulatedNetwork {
     cutCount++;
   }
 
+  /** The endpoint loses this share of its packets, so that its messages come late; 0 = none. */
+  public void setPacketLoss(int endpoint, int percent) {
+    packetLossPercent.put(endpoint, percent);
+  }
+
+  public boolean losesPackets(int endpoint) {
+    return packetLossPercent.getOrDefault(endpoint, 0) > 0;
+  }
+
+  public LinkConditions conditions() {
+    return conditions;
+  }
+
   /** How often a link has been cut. */
   public long cutCount() {
     return cutCount;
@@ -61,6 +83,7 @@ public final class SimulatedNetwork {
   /** Permanently heals all links and cancels pending replays. */
   public void healPermanently() {
     cuts.clear();
+    packetLossPercent.clear();
     conditions = LinkConditions.CALM;
     healed = true;
   }
@@ -106,7 +129,7 @@ public final class SimulatedNetwork {
     long roll = roll(from, to, StreamKind.CLIENT, link);
     long at =
         Math.max(
-            link.lastArrivalNanos, timeline.nowNanos() + delay(DeterministicRandom.next(roll)));
+            link.lastArrivalNanos, timeline.nowNanos() + delay(DeterministicRandom.next(roll)) + retransmission(from, to, roll));
     link.lastArrivalNanos = at;
     timeline.at(at, () -> arrive(from, to, delivery));
     if (hits(roll, conditions.lossPerMillion())) {
@@ -115,8 +138,30 @@ public final class SimulatedNetwork {
     }
   }
 
+  /**
+   * Sends over a connection that nothing else uses, and that has one message on its way at a time.
+   *
+   * @param delivery learns whether a packet had to be sent again
+   */
+  public void sendAlone(int from, int to, Consumer<Boolean> delivery) {
+    long purpose = ~pair(from, to);
+    long roll = random.roll(purpose, links.computeIfAbsent(purpose, _ -> new LinkState()).sent++);
+    long late = retransmission(from, to, roll);
+    timeline.after(delay(roll) + late, () -> arrive(from, to, () -> delivery.accept(late > 0)));
+  }
+
+  private long retransmission(int from, int to, long roll) {
+    if (packetLossPercent.isEmpty()) {
+      return 0;
+    }
+    int percent = packetLossPercent.getOrDefault(from, 0) + packetLossPercent.getOrDefault(to, 0);
+    return hits(DeterministicRandom.next(~roll), percent * (PER_MILLION / 100))
+        ? RETRANSMISSION_NANOS
+        : 0;
+  }
+
   private void deliver(int from, int to, LinkState link, long roll, Runnable delivery) {
-    long at = timeline.nowNanos() + delay(roll);
+    long at = timeline.nowNanos() + delay(roll) + retransmission(from, to, roll);
     if (conditions.ordered()) {
       at = Math.max(at, link.lastArrivalNanos);
       link.lastArrivalNanos = at;

@@ -22,8 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param nodes number of nodes; their ids start at 1
  * @param groups the initial members of each group, by its id
  * @param balancers number of balancers; their ids start at {@link #FIRST_BALANCER}
+ * @param zones number of zones, to which the nodes belong in turn; 0 = they name none
+ * @param firstNodes how many nodes the cluster file has. The others are off until they join
  */
-public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups, int balancers) {
+public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups, int balancers, int zones, int firstNodes) {
   /** The id of the group {@code meta}. A cluster that has it runs the control plane. */
   public static final int META = 99;
 
@@ -40,6 +42,20 @@ public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups,
     groups.forEach((group, members) ->
         copy.put(group, Collections.unmodifiableSortedSet(new TreeSet<>(members))));
     groups = Collections.unmodifiableSortedMap(copy);
+  }
+
+  public Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups, int balancers) {
+    this(nodes, groups, balancers, 0, nodes);
+  }
+
+  /** Empty in a cluster without zones. */
+  public String zone(int node) {
+    return zones == 0 ? "" : "z" + (1 + (node - 1) % zones);
+  }
+
+  /** The node at an {@link #address}. */
+  public static int nodeAt(String address) {
+    return Integer.parseInt(address.substring("host".length(), address.indexOf(':')));
   }
 
   public static boolean isNode(int endpoint) {

@@ -41,6 +41,10 @@ public final class World {
   private final SimulatedNetwork network;
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
   private final SortedMap<Integer, SortedSet<Integer>> hosting = new TreeMap<>();
+  
+  /** A cache of {@link #groupsOf}, which is asked after every event. */
+  private final Map<Integer, List<Integer>> hosted = new TreeMap<>();
+
   private final List<Balancer> balancers = new ArrayList<>();
   private final Set<Integer> keyspaces = new TreeSet<>(List.of(Topology.KEYSPACE, Topology.META));
   private Consumer<Host> onStart = _ -> {};
@@ -127,10 +131,13 @@ public final class World {
   }
 
   public List<Integer> groupsOf(int node) {
-    return hosting.entrySet().stream()
-        .filter(group -> group.getValue().contains(node))
-        .map(Map.Entry::getKey)
-        .toList();
+    return hosted.computeIfAbsent(
+        node,
+        _ ->
+            hosting.entrySet().stream()
+                .filter(group -> group.getValue().contains(node))
+                .map(Map.Entry::getKey)
+                .toList());
   }
 
   /** The host that leads the group in the newest term; null if none leads it. */
@@ -155,11 +162,13 @@ public final class World {
 
   /** From its next start on, the node hosts a replica that waits to be added to the group. */
   public void invite(int node, int group) {
+    hosted.remove(node);
     hosting.computeIfAbsent(group, _ -> new TreeSet<>()).add(node);
   }
 
   /** The node has no data of the group any more. A group ends with its last replica. */
-  void dismiss(int node, int group) {
+  public void dismiss(int node, int group) {
+    hosted.remove(node);
     hosting.computeIfPresent(
         group, (_, nodes) -> nodes.remove(node) && nodes.isEmpty() ? null : nodes);
   }

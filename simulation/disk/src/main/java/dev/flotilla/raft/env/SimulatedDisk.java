@@ -65,6 +65,7 @@ public final class SimulatedDisk implements Disk {
   private Faults faults = Faults.NONE;
   private long quotaBytes = Long.MAX_VALUE;
   private long usedBytes;
+  private long totalBytes;
   private boolean tearWholeSectors;
   private long generation;
 
@@ -79,6 +80,16 @@ public final class SimulatedDisk implements Disk {
    */
   public synchronized void setQuotaBytes(long quotaBytes) {
     this.quotaBytes = quotaBytes;
+  }
+
+  /** Sets the size of the device, of which other programs use all but the quota; 0 = unknown. */
+  public synchronized void setTotalBytes(long totalBytes) {
+    this.totalBytes = totalBytes;
+  }
+
+  @Override
+  public synchronized long totalBytes() {
+    return totalBytes;
   }
 
   /** Whether a sector that is torn in a crash also loses the bytes that had been synced before. */

@@ -1,0 +1,74 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.FaultPlanner;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+/** Generates scenarios of clusters that look after themselves. */
+public final class PlacementScenarios {
+  private static final int REPLICAS = 3;
+
+  /** Enough writes for every disk to show its speed. The steps are what these runs are for. */
+  private static final WorkloadPlan WORKLOAD =
+      new WorkloadPlan(3, 400, 24, 120, 20, 20, 30, 0, 0, 8);
+
+  private PlacementScenarios() {}
+
+  static Scenario draw(long seed, Scenarios.Profile profile) {
+    SplittableRandom random = new SplittableRandom(seed);
+    Topology topology = topology(random.split());
+    int chaosMillis = 8_000 + random.nextInt(6_000);
+    List<Fault> faults =
+        new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
+            .drawForPlanner(profile.faults);
+    return of(seed, topology, faults, chaosMillis);
+  }
+
+  /** The links are good until a fault says otherwise, so that each sickness has a known cause. */
+  public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
+    SplittableRandom random = new SplittableRandom(~seed);
+    LinkConditions links =
+        new LinkConditions(
+            50_000L << random.nextInt(5), 50_000L << random.nextInt(6), 0, 0, 0, 0, 0, true);
+    return new Scenario(
+        seed,
+        Scenario.Store.BOTH,
+        ElasticScenarios.cluster(topology, random),
+        links,
+        WORKLOAD,
+        faults,
+        chaosMillis,
+        EnumSet.of(Scenario.Service.PLANNER));
+  }
+
+  /** In every other cluster, the first voters are placed without regard to zones. */
+  private static Topology topology(SplittableRandom random) {
+    int firstNodes = 4 + random.nextInt(3);
+    int zones = random.nextInt(4) == 0 ? 2 * random.nextInt(2) : REPLICAS;
+    boolean spread = zones == REPLICAS && random.nextBoolean();
+    List<Integer> groups = new ArrayList<>(List.of(Topology.META));
+    IntStream.rangeClosed(1, 2 + random.nextInt(3)).forEach(groups::add);
+    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    for (int group : groups) {
+      TreeSet<Integer> members = new TreeSet<>();
+      while (members.size() < REPLICAS) {
+        int node = 1 + random.nextInt(firstNodes);
+        if (!spread || members.stream().noneMatch(other -> (other - node) % zones == 0)) {
+          members.add(node);
+        }
+      }
+      hosted.put(group, members);
+    }
+    return new Topology(
+        firstNodes + random.nextInt(4), hosted, 1 + random.nextInt(2), zones, firstNodes);
+  }
+}

@@ -1,0 +1,112 @@
+package dev.flotilla.simulation.check;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.health.v1.HealthMark;
+import dev.flotilla.proto.health.v1.Liveness;
+import dev.flotilla.proto.health.v1.Symptom;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.Objects;
+import dev.flotilla.proto.client.v1.Member;
+import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
+
+/**
+ * Checks the health marks in {@code meta}: only a silent node is declared dead, only a node that is
+ * worse off than its peers is degraded, and at most a minority of each group.
+ */
+public record HealthChecker(World world, NodeConditions conditions) {
+  /** A score looks back over a window, and must then stay bad for a while. */
+  private static final long SICKNESS_SPAN_NANOS =
+      PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).plusSeconds(2).toNanos();
+
+  public void changed(ClusterState before, ClusterState after) {
+    for (int node : after.addresses().keySet()) {
+      HealthMark was = markOf(before, node);
+      HealthMark mark = markOf(after, node);
+      if (mark.getLiveness() != was.getLiveness()) {
+        checkLiveness(node, was.getLiveness(), mark.getLiveness());
+      }
+      if (isDegraded(after, node) && !isDegraded(before, node)) {
+        checkSick(node, mark);
+        checkMinority(node, before, after);
+      }
+    }
+  }
+
+  private static HealthMark markOf(ClusterState state, int node) {
+    return state.health().getOrDefault(node, HealthMark.getDefaultInstance());
+  }
+
+  static boolean isDegraded(ClusterState state, int node) {
+    return markOf(state, node).getDegradedSinceMillis() != 0;
+  }
+
+  private void checkLiveness(int node, Liveness was, Liveness now) {
+    world.trace().note(0, "n" + node + " " + now);
+    Marks marks = world.marks();
+    marks.hitIf(now == Liveness.LIVENESS_SUSPECT, Mark.NODE_SUSPECT);
+    marks.hitIf(
+        was == Liveness.LIVENESS_DEAD && now == Liveness.LIVENESS_ALIVE, Mark.DEAD_NODE_CAME_BACK);
+    if (now == Liveness.LIVENESS_DEAD) {
+      marks.hit(Mark.NODE_DECLARED_DEAD);
+      long nowNanos = world.timeline().nowNanos();
+      if (!conditions.lastedUntilDead(node, NodeCondition.MAYBE_UNREPORTED, nowNanos)) {
+        throw new Violation("only a silent node is declared dead", "n" + node);
+      }
+    }
+  }
+
+  private void checkSick(int node, HealthMark mark) {
+    world.trace().note(0, "n" + node + " is degraded: " + mark.getReason());
+    switch (mark.getSymptom()) {
+      case SYMPTOM_SLOW_FSYNC -> world.marks().hit(Mark.DEGRADED_FOR_ITS_DISK);
+      case SYMPTOM_PROCESS_PAUSES -> world.marks().hit(Mark.DEGRADED_FOR_PAUSES);
+      case SYMPTOM_PACKET_LOSS -> world.marks().hit(Mark.DEGRADED_FOR_PACKET_LOSS);
+      case SYMPTOM_NO_BALANCER -> world.marks().hit(Mark.DEGRADED_WITHOUT_BALANCERS);
+      default -> {}
+    }
+    long atNanos = HostClock.timelineNanos(mark.getDegradedSinceMillis());
+    List<Integer> sick =
+        world.hosts().stream()
+            .map(Host::id)
+            .filter(each ->
+                conditions.durationBefore(
+                        each, NodeCondition.MAYBE_SICK, atNanos, SICKNESS_SPAN_NANOS)
+                    > 0)
+            .toList();
+    // A node has few links. If most lead to sick nodes, nobody can tell which end is at fault.
+    boolean byLinks =
+        mark.getSymptom() == Symptom.SYMPTOM_PACKET_LOSS
+            || mark.getSymptom() == Symptom.SYMPTOM_LATE_HEARTBEATS;
+    if (!sick.contains(node) && !(byLinks && sick.size() >= 2)) {
+      throw new Violation("only a sick node is degraded", "n" + node + ": " + mark.getReason());
+    }
+  }
+
+  /** A group whose members were recorded after the decision may have got a degraded voter. */
+  private static void checkMinority(int node, ClusterState before, ClusterState after) {
+    for (GroupSpec spec : after.specs().values()) {
+      List<Integer> voters =
+          after.members(spec.getId()).stream()
+              .filter(Member::getVoter)
+              .map(Member::getNode)
+              .toList();
+      List<Integer> degraded = voters.stream().filter(each -> isDegraded(after, each)).toList();
+      if (degraded.contains(node)
+          && degraded.size() > Math.max(1, (voters.size() - 1) / 2)
+          && !spec.hasReplicaMove()
+          && spec.getMembersIndex()
+              == Objects.requireNonNull(before.groups().get(spec.getId())).getMembers().getIndex()) {
+        throw new Violation(
+            "at most a minority of a group is degraded",
+            "%s of the voters %s of g%d".formatted(degraded, voters, spec.getId()));
+      }
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package dev.flotilla.simulation.check;
+
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+/**
+ * What was really wrong with each node, and when. The checks of health and the planner judge by
+ * this record of the simulator, never by the nodes' reports.
+ */
+public final class NodeConditions {
+  static final long SAMPLE_NANOS = 50_000_000L;
+
+  /** After this time the driver knows a fact about a node whose reports have been punctual. */
+  private static final long NOTICE_NANOS = 1_600_000_000L;
+
+  /** Irregular reports make failure detection more patient. */
+  private static final long SLOW_NOTICE_NANOS = 7_000_000_000L;
+
+  /** A node whose syncs take this long may miss its leaders' heartbeats. */
+  private static final long SILENCING_SYNC_NANOS = 200_000_000L;
+
+  /** Some conditions are certain, and others include everything that may have that effect. */
+  enum NodeCondition {
+    /** No process has run since the last sample. */
+    DOWN,
+    /** Down, or up for less than the minimum. */
+    NOT_READY,
+    DISK_OVER_LIMIT,
+    /** Other nodes may not hear it. */
+    MAYBE_UNHEARD,
+    /** It may be worse off than the other nodes. */
+    MAYBE_SICK,
+    /** Its reports may be late or missing. */
+    MAYBE_UNREPORTED,
+    /** A driver on it would not run. */
+    STALLED
+  }
+
+  private final World world;
+  private final LinkConditions normalLinks;
+
+  /** For each sample and condition, one bit per node. */
+  private final List<long[]> samples = new ArrayList<>();
+
+  private final Map<Integer, Integer> startCounts = new TreeMap<>();
+
+  public NodeConditions(World world, LinkConditions normalLinks) {
+    this.world = world;
+    this.normalLinks = normalLinks;
+  }
+
+  /** Must be called at the start of the run. */
+  public void start(Runnable afterEachSample) {
+    long[] sample = new long[NodeCondition.values().length];
+    long fastestSync =
+        world.hosts().stream().mapToLong(host -> host.diskFaults().syncNanos()).min().orElse(0);
+    for (Host host : world.hosts()) {
+      for (NodeCondition condition : conditionsOf(host, fastestSync)) {
+        sample[condition.ordinal()] |= 1L << host.id();
+      }
+    }
+    samples.add(sample);
+    world.check(afterEachSample);
+    world.timeline().after(SAMPLE_NANOS, () -> start(afterEachSample));
+  }
+
+  private List<NodeCondition> conditionsOf(Host host, long fastestSync) {
+    if (host.startCount() == 0) {
+      return List.of(NodeCondition.DOWN, NodeCondition.NOT_READY);
+    }
+    Integer before = startCounts.put(host.id(), host.startCount());
+    boolean restarted = before != null && before != host.startCount();
+    long sync = host.diskFaults().syncNanos();
+    boolean unheard =
+        !host.isUp()
+            || restarted
+            || host.isPaused()
+            || sync >= SILENCING_SYNC_NANOS
+            || hasNetworkTrouble(host.id());
+    boolean sick =
+        unheard
+            || sync > fastestSync
+            || world.balancers().stream().anyMatch(other -> isCut(host.id(), other.id()));
+    List<NodeCondition> found = new ArrayList<>();
+    for (NodeCondition condition : NodeCondition.values()) {
+      boolean holds =
+          switch (condition) {
+            case DOWN -> !host.isUp() && !restarted;
+            case NOT_READY ->
+                host.uptimeNanos() < PlacementLimits.MIN_UPTIME.toNanos() - 2 * SAMPLE_NANOS;
+            case DISK_OVER_LIMIT ->
+                host.troubles().usedDiskPercent() > PlacementLimits.MAX_DISK_PERCENT;
+            
+            case MAYBE_UNHEARD -> unheard;
+            case MAYBE_SICK -> sick;
+            case MAYBE_UNREPORTED -> unheard || host.troubles().reportDelayNanos() > 0;
+            case STALLED ->
+                host.isPaused()
+                    || host.troubles().driverStalledUntilNanos() > world.timeline().nowNanos();
+          };
+      if (holds) {
+        found.add(condition);
+      }
+    }
+    return found;
+  }
+
+  private boolean hasNetworkTrouble(int node) {
+    LinkConditions links = world.network().conditions();
+    return !(links.equals(normalLinks) || links.equals(LinkConditions.CALM))
+        || world.network().losesPackets(node)
+        || world.hosts().stream().anyMatch(other -> isCut(node, other.id()));
+  }
+
+  private boolean isCut(int one, int other) {
+    return world.network().isCut(one, other) || world.network().isCut(other, one);
+  }
+
+  private boolean holds(int sample, int node, NodeCondition condition) {
+    return (samples.get(sample)[condition.ordinal()] >> node & 1) != 0;
+  }
+
+  private boolean isAnyStalled(int sample) {
+    return samples.get(sample)[NodeCondition.STALLED.ordinal()] != 0;
+  }
+
+  private int sampleAt(long nanos) {
+    return Math.clamp(nanos / SAMPLE_NANOS, 0, samples.size() - 1);
+  }
+
+  /** Whether the condition had lasted so long by then that every driver must have known it. */
+  boolean isKnown(int node, NodeCondition condition, long atNanos) {
+    int last = sampleAt(atNanos);
+    int before = last;
+    long heldNanos = 0;
+    for (; before >= 0 && holds(before, node, condition); before--) {
+      heldNanos += isAnyStalled(before) ? 0 : SAMPLE_NANOS;
+    }
+    boolean irregular =
+        IntStream.rangeClosed(0, condition == NodeCondition.DOWN ? before : last)
+            .anyMatch(i -> isAnyStalled(i) || holds(i, node, NodeCondition.MAYBE_UNREPORTED));
+    return heldNanos >= (irregular ? SLOW_NOTICE_NANOS : NOTICE_NANOS);
+  }
+
+  /**
+   * For how long a condition held in a span before an instant. Time in which a driver may have
+   * stalled is added to the span.
+   */
+  long durationBefore(int node, NodeCondition condition, long atNanos, long spanNanos) {
+    long heldNanos = 0;
+    long leftNanos = spanNanos;
+    for (int i = sampleAt(atNanos + SAMPLE_NANOS); i >= 0 && leftNanos > 0; i--) {
+      heldNanos += holds(i, node, condition) ? SAMPLE_NANOS : 0;
+      leftNanos -= isAnyStalled(i) ? 0 : SAMPLE_NANOS;
+    }
+    return heldNanos;
+  }
+
+  /** Whether it may have held for the wait after which a node is dead, and not long ago. */
+  boolean lastedUntilDead(int node, NodeCondition condition, long atNanos) {
+    long waitNanos = PlacementLimits.DEAD_AFTER.toNanos();
+    return durationBefore(node, condition, atNanos, waitNanos + SLOW_NOTICE_NANOS) >= waitNanos;
+  }
+}

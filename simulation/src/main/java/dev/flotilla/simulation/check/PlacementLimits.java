@@ -1,0 +1,44 @@
+package dev.flotilla.simulation.check;
+
+import dev.flotilla.control.health.HealthSettings;
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.text.Units;
+import java.time.Duration;
+import java.util.Objects;
+/** The settings of health and the planner in a run: minutes are seconds here. */
+public final class PlacementLimits {
+  public static final Duration DEAD_AFTER = Duration.ofSeconds(2);
+  public static final Duration DEGRADED_AFTER = Duration.ofSeconds(2);
+  public static final Duration COOLDOWN = Duration.ofMillis(2_500);
+  public static final Duration MIN_UPTIME = Duration.ofSeconds(2);
+  public static final int MAX_MOVES = 2;
+  public static final int MAX_DISK_PERCENT = 80;
+
+  public static final HealthSettings HEALTH =
+      new HealthSettings(
+          Duration.ofMillis(200),
+          Duration.ofMillis(1_500),
+          Duration.ofMillis(400),
+          Duration.ofMillis(50),
+          DEGRADED_AFTER,
+          Duration.ofSeconds(2),
+          DEAD_AFTER);
+
+  public static final PlacementSettings PLACEMENT =
+      PlacementSettings.DEFAULT
+          .with("dead-after", Units.formatDuration(DEAD_AFTER))
+          .with("degraded-after", Units.formatDuration(DEGRADED_AFTER))
+          .with("recovered-after", Units.formatDuration(HEALTH.recoveredAfter()))
+          .with("cooldown", Units.formatDuration(COOLDOWN))
+          .with("min-uptime", Units.formatDuration(MIN_UPTIME))
+          .with("target-timeout", "2s")
+          .with("max-moves", String.valueOf(MAX_MOVES));
+
+  private PlacementLimits() {}
+
+  /** A setting as {@code meta} has it, which an operator may have changed. */
+  public static String setting(ClusterState state, String key) {
+    return Objects.requireNonNull(PlacementSettings.of(state.placement()).all().get(key));
+  }
+}

@@ -1,0 +1,129 @@
+package dev.flotilla.simulation.control;
+
+import dev.flotilla.control.health.BalancerHeartbeats;
+import dev.flotilla.control.health.HealthReporter;
+import dev.flotilla.control.health.HeartbeatCalls;
+import dev.flotilla.control.health.NodeCounters;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.health.v1.LinkHeartbeat;
+import dev.flotilla.raft.NodeMetrics;
+import dev.flotilla.simulation.check.PlacementLimits;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.World;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+/** Runs the real heartbeats and health reports in every node and balancer process. */
+final class SimulatedHealth {
+  private final World world;
+
+  /** By node, of its last process. */
+  private final Map<Integer, HealthReporter> reporters = new TreeMap<>();
+
+  SimulatedHealth(World world) {
+    this.world = world;
+    world.balancers().forEach(balancer -> balancer.onStart(this::start));
+  }
+
+  private void start(RouterProcess balancer) {
+    new BalancerHeartbeats(
+            balancer.router()::layout,
+            new Heartbeats(balancer),
+            balancer.environment(),
+            PlacementLimits.HEALTH)
+        .start();
+  }
+
+  void start(Host host, RouterProcess process, Supplier<Optional<ClusterState>> state) {
+    HealthReporter reporter =
+        new HealthReporter(
+            host.id(),
+            state,
+            new Counters(host.runtime().metrics()),
+            new Heartbeats(process),
+            process.environment(),
+            PlacementLimits.HEALTH);
+    reporters.put(host.id(), reporter);
+    reporter.start();
+  }
+
+  NodeStatus withReport(NodeStatus status) {
+    HealthReporter reporter = Objects.requireNonNull(reporters.get(status.getNode()));
+    return status.toBuilder().setHealth(reporter.report()).build();
+  }
+
+  private record Counters(NodeMetrics metrics) implements NodeCounters {
+    @Override
+    public long gcNanos() {
+      return 0;
+    }
+
+    @Override
+    public long loopBusyNanos() {
+      return metrics.busyNanos.get();
+    }
+
+    @Override
+    public long requests() {
+      return metrics.requestsReceived.get();
+    }
+
+    @Override
+    public long fsyncs(int power) {
+      return metrics.fsync.inBucket(power);
+    }
+  }
+
+  /** A node answers while its process runs, even if its loop waits for the disk. */
+  private final class Heartbeats implements HeartbeatCalls {
+    private final RouterProcess sender;
+
+    Heartbeats(RouterProcess sender) {
+      this.sender = sender;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> send(String address, LinkHeartbeat heartbeat) {
+      CompletableFuture<Boolean> answer = new CompletableFuture<>();
+      int node = Topology.nodeAt(address);
+      world
+          .network()
+          .sendAlone(
+              sender.endpoint(),
+              node,
+              resent -> {
+                RouterProcess receiver = world.host(node).router();
+                if (receiver == null) {
+                  answer.completeExceptionally(new IOException("connection refused"));
+                } else {
+                  receiver.execute(() -> reply(node, heartbeat, resent, answer));
+                }
+              });
+      return answer;
+    }
+
+    private void reply(
+        int node, LinkHeartbeat heartbeat, boolean resent, CompletableFuture<Boolean> answer) {
+      if (heartbeat.hasBalancer()) {
+        Objects.requireNonNull(reporters.get(node))
+            .heard(sender.endpoint(), heartbeat.getBalancer());
+      }
+      world
+          .network()
+          .sendAlone(
+              node,
+              sender.endpoint(),
+              again -> sender.execute(() -> answer.complete(resent || again)));
+    }
+
+    @Override
+    public void disconnect(String address) {}
+  }
+}

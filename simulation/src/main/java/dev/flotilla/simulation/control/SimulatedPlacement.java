@@ -1,0 +1,121 @@
+package dev.flotilla.simulation.control;
+
+import dev.flotilla.control.driver.PlacementListener;
+import dev.flotilla.control.driver.PlacementOptions;
+import dev.flotilla.control.planner.Plan;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.health.v1.HealthMark;
+import dev.flotilla.proto.health.v1.Liveness;
+import dev.flotilla.simulation.check.Evenness;
+import dev.flotilla.simulation.check.HealthChecker;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.NodeConditions;
+import dev.flotilla.simulation.check.PlacementLimits;
+import dev.flotilla.simulation.check.StepChecker;
+import dev.flotilla.simulation.check.VoterChecker;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+/** Switches health and the planner on, checks them, and tells when they have come to rest. */
+public final class SimulatedPlacement {
+  /** A node may still be found degraded this long after its last fault. */
+  private static final long AFTEREFFECTS_NANOS =
+      PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).toNanos();
+
+  /** An older plan is that of a driver which has ended or stalled. */
+  private static final long FRESH_NANOS = 2 * PlacementLimits.HEALTH.interval().toNanos();
+
+  private final World world;
+  private final MetaChecker meta;
+  private final SimulatedHealth health;
+  private final NodeConditions conditions;
+  private final VoterChecker voters;
+  private final StepChecker steps;
+  private @Nullable Plan plan;
+  private long plannedNanos;
+  private long healedNanos;
+  private long stepsAtRest;
+
+  public SimulatedPlacement(World world, MetaChecker meta, LinkConditions normalLinks) {
+    this.world = world;
+    this.meta = meta;
+    this.health = new SimulatedHealth(world);
+    this.conditions = new NodeConditions(world, normalLinks);
+    this.voters = new VoterChecker(world, conditions);
+    this.steps = new StepChecker(world, conditions, voters);
+    meta.onChange(new HealthChecker(world, conditions)::changed);
+    meta.onChange(steps::changed);
+    world.timeline().at(0, () -> conditions.start(voters::check));
+  }
+
+  SimulatedHealth health() {
+    return health;
+  }
+
+  PlacementOptions options() {
+    return new PlacementOptions(
+        PlacementLimits.PLACEMENT,
+        PlacementLimits.HEALTH,
+        new PlacementListener() {
+          @Override
+          public void planned(Plan newest, ClusterState state) {
+            plan = newest;
+            plannedNanos = world.timeline().nowNanos();
+            world.marks().hitIf(!newest.waiting().isEmpty(), Mark.STEP_WAITED);
+          }
+        });
+  }
+
+  void healed() {
+    healedNanos = world.timeline().nowNanos();
+  }
+
+  /** What keeps the cluster from a fixed point; empty once it is there. */
+  List<String> missing(ClusterState state) {
+    long nowNanos = world.timeline().nowNanos();
+    stepsAtRest = steps.steps();
+    if (nowNanos - healedNanos < AFTEREFFECTS_NANOS || nowNanos - plannedNanos > FRESH_NANOS) {
+      return List.of("no driver has seen the cluster without faults");
+    }
+    List<String> missing = new ArrayList<>(evenness(state).flaws());
+    if (plan != null && !plan.isEmpty()) {
+      missing.add("the plan is not empty: " + plan);
+    }
+    for (Host host : world.hosts()) {
+      HealthMark mark = state.health().get(host.id());
+      if (!state.addresses().containsKey(host.id())) {
+        if (host.isUp() && !state.nodes().containsKey(host.id())) {
+          missing.add("n" + host.id() + " has not registered");
+        }
+      } else if (host.isGone()
+          ? mark == null || mark.getLiveness() != Liveness.LIVENESS_DEAD
+          : mark != null) {
+        missing.add("n%d has the wrong mark: %s".formatted(host.id(), mark));
+      }
+    }
+    return missing;
+  }
+
+  private Evenness evenness(ClusterState state) {
+    return new Evenness(
+        world,
+        state.addresses().keySet().stream().filter(node -> !world.host(node).isGone()).toList());
+  }
+
+  /** Is called more than a cooldown after nothing was missing for the first time. */
+  void checkAtRest() {
+    ClusterState state = Objects.requireNonNull(meta.state());
+    long later = steps.steps() - stepsAtRest;
+    List<String> missing = missing(state);
+    if (later > 0 || !missing.isEmpty()) {
+      throw new Violation("the planner stays at its fixed point", later + " more steps; " + missing);
+    }
+    world.marks().hitIf(evenness(state).isWithinOne(), Mark.ENDED_WITHIN_ONE_OF_EVEN);
+  }
+}

@@ -1,0 +1,128 @@
+package dev.flotilla.simulation.faults;
+
+import dev.flotilla.simulation.control.Operator;
+import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntConsumer;
+/** Injects the faults that health and the planner are there for. */
+record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
+  private static final long NANOS_PER_MILLI = 1_000_000L;
+  private static final int STUTTER_PERIOD_MILLIS = 200;
+
+  /** Time for a pause to be recorded before the node stops. */
+  private static final int MAINTENANCE_DELAY_MILLIS = 300;
+
+  void inject(Fault fault, Host host) {
+    switch (fault.kind()) {
+      case DEATH -> die(fault, List.of(host), Mark.NODE_GONE);
+      case ZONE_DEATH -> die(fault, zoneOf(host), Mark.ZONE_GONE);
+      case JOIN ->
+          world.hosts().stream()
+              .filter(each -> each.startCount() == 0)
+              .findFirst()
+              .ifPresent(each -> {
+                world.marks().hit(Mark.NODE_JOINED);
+                each.join();
+              });
+      case STUTTER -> {
+        long nanos = STUTTER_PERIOD_MILLIS * NANOS_PER_MILLI * 3 / 4;
+        for (int at = 0; at < fault.forMillis(); at += STUTTER_PERIOD_MILLIS) {
+          world.afterMillis(at, nemesis.unlessStopped(() -> host.pause(nanos)));
+        }
+      }
+      case PACKET_LOSS ->
+          during(fault, percent -> world.network().setPacketLoss(host.id(), percent));
+      case NO_BALANCER -> {
+        for (Balancer balancer : world.balancers()) {
+          nemesis.cutFor(fault, balancer.id(), host.id());
+          nemesis.cutFor(fault, host.id(), balancer.id());
+        }
+      }
+      case ALL_DISKS_SLOW ->
+          during(
+              fault,
+              millis ->
+                  world.hosts().forEach(each -> each.diskFaults().setSyncNanos(millis * NANOS_PER_MILLI)));
+      case LATE_REPORTS ->
+          during(fault, millis -> host.troubles().setReportDelayNanos(millis * NANOS_PER_MILLI));
+      case CROWDED_DISK -> during(fault, host::setUsedDiskPercent);
+      case STALLED_DRIVER ->
+          Objects.requireNonNullElse(world.leader(Topology.META), host)
+              .troubles()
+              .stallDriver(world.timeline().nowNanos() + fault.forMillis() * NANOS_PER_MILLI);
+      case MAINTENANCE -> maintain(fault, host);
+      case PLACEMENT_PAUSED -> set(fault, "paused", "true");
+      case REPLICA_LIMIT -> set(fault, "max-replicas", String.valueOf(fault.amount()));
+      case BALANCE_BYTES -> set(fault, "min-uneven-bytes", "1");
+      default -> throw new IllegalArgumentException(fault + " needs no planner");
+    }
+  }
+
+  /** Sets the fault's amount now, and 0 at its end. */
+  private void during(Fault fault, IntConsumer setter) {
+    setter.accept(fault.amount());
+    nemesis.later(fault, () -> setter.accept(0));
+  }
+
+  private void set(Fault fault, String key, String value) {
+    operator.set(key, value);
+    nemesis.later(fault, () -> operator.reset(key));
+  }
+
+  private void maintain(Fault fault, Host host) {
+    operator.pauseNode(host.id());
+    if (fault.amount() == 1 && fault.forMillis() > MAINTENANCE_DELAY_MILLIS) {
+      world.afterMillis(MAINTENANCE_DELAY_MILLIS, nemesis.unlessStopped(host::kill));
+    }
+    nemesis.later(
+        fault,
+        () -> {
+          host.start();
+          operator.resumeNode(host.id());
+        });
+  }
+
+  private List<Host> zoneOf(Host host) {
+    Topology topology = world.topology();
+    return world.hosts().stream()
+        .filter(each -> topology.zone(each.id()).equals(topology.zone(host.id())))
+        .toList();
+  }
+
+  private void die(Fault fault, List<Host> hosts, Mark mark) {
+    List<Host> victims = hosts.stream().filter(host -> !host.isOff()).toList();
+    if (!victims.isEmpty() && canDoWithout(victims)) {
+      world.marks().hit(mark);
+      victims.forEach(Host::die);
+    } else {
+      victims.forEach(Host::kill);
+      nemesis.later(fault, () -> victims.forEach(Host::start));
+    }
+  }
+
+  /**
+   * A cluster repairs itself if each group keeps a majority, at most a third of the nodes are gone,
+   * and three are left. A first election needs all founders.
+   */
+  private boolean canDoWithout(List<Host> victims) {
+    long nodes =
+        world.hosts().stream().filter(host -> host.startCount() > 0).count()
+            - (operator.hasDrained() ? 1 : 0);
+    long gone = victims.size() + world.hosts().stream().filter(Host::isGone).count();
+    return 3 * gone <= nodes
+        && nodes - gone >= 3
+        && world.groups().stream()
+            .allMatch(group ->
+                world.leader(group) != null
+                    && world.hostsOf(group).stream()
+                            .map(world::host)
+                            .filter(host -> host.isGone() || host.isDamaged() || victims.contains(host))
+                            .count()
+                        <= 1);
+  }
+}
