@@ -38,8 +38,9 @@ public record Scenario(
   /** The parts of the product that a run may switch on. */
   public enum Service {
     /** Health and the planner. */
-    PLANNER
-  }
+    PLANNER,
+ /** The service of {@code backup run}, and a chain of writes. */
+ BACKUPS }
 
   public Scenario {
     faults = List.copyOf(faults);

@@ -34,6 +34,9 @@ public final class Scenarios {
     if (profile == Profile.PLACEMENT) {
       return PlacementScenarios.draw(seed, profile);
     }
+    if (profile == Profile.BACKUP) {
+      return BackupScenarios.draw(seed, profile);
+    }
     if (profile.store == Store.BOTH) {
       return ElasticScenarios.draw(seed, profile);
     }
@@ -162,7 +165,9 @@ public final class Scenarios {
      * Health and the planner. Wall clocks agree, because the checks date a step by its driver's
      * clock. Slots move only to even out bytes.
      */
-    PLACEMENT(Store.BOTH, placementFaults(), true);
+    PLACEMENT(Store.BOTH, placementFaults(), true),
+    /** Backups while slots move. Replicas stay, because each carries its group's time. */
+    BACKUP(Store.BOTH, backupFaults(), true);
 
     private final Store store;
     final Set<Fault.Kind> faults;
@@ -178,6 +183,14 @@ public final class Scenarios {
     private static Set<Fault.Kind> kinds(Fault.Kind first, Fault.Kind last, Fault.Kind... without) {
       Set<Fault.Kind> kinds = EnumSet.range(first, last);
       Stream.of(without).forEach(kinds::remove);
+      return kinds;
+    }
+
+    private static Set<Fault.Kind> backupFaults() {
+      Set<Fault.Kind> kinds =
+          kinds(Fault.Kind.KILL, Fault.Kind.KILL_AT_STEP, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP, Fault.Kind.ADD_EMPTY_GROUP, Fault.Kind.DRAIN_NODE);
+      kinds.add(Fault.Kind.STEP_TROUBLE);
+      kinds.addAll(kinds(Fault.Kind.CLOCKS_AHEAD, Fault.Kind.LEADER_DESERTED));
       return kinds;
     }
 

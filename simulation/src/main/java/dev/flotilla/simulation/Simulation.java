@@ -1,5 +1,6 @@
 package dev.flotilla.simulation;
 
+import dev.flotilla.simulation.backup.SimulatedBackups;
 import dev.flotilla.simulation.control.SimulatedPlacement;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
@@ -57,6 +58,7 @@ public final class Simulation {
   private final Workload workload;
   private final Nemesis nemesis;
   private final @Nullable SimulatedControlPlane control;
+  private final @Nullable SimulatedBackups backups;
 
   private Simulation(Scenario scenario) {
     this.scenario = scenario;
@@ -68,11 +70,12 @@ public final class Simulation {
             machines,
             observed -> new InvariantChecker(observed, this::checker, this::isRemoved));
     this.meta = new MetaChecker(world.marks());
+    boolean backedUp = scenario.services().contains(Scenario.Service.BACKUPS);
     this.workload =
         switch (scenario.store()) {
           case KV -> new KvWorkload(world, scenario.workload(), meta);
           case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
-          case BOTH -> new ElasticWorkload(world, scenario.workload(), meta);
+          case BOTH -> new ElasticWorkload(world, scenario.workload(), meta, !backedUp);
         };
     ControlFaults controlFaults = null;
     if (workload instanceof ElasticWorkload elastic) {
@@ -81,9 +84,11 @@ public final class Simulation {
               ? new SimulatedPlacement(world, meta, scenario.links())
               : null;
       this.control = new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
-      controlFaults = new ControlFaults(world, control, elastic::saturate);
+      this.backups = backedUp ? new SimulatedBackups(world, control, meta) : null;
+ controlFaults = new ControlFaults(world, control, elastic::saturate, backups);
     } else {
       this.control = null;
+ this.backups = null;
     }
     this.nemesis = new Nemesis(world, scenario.links(), workload::burst, controlFaults);
     this.convergence = new ConvergenceCheck(world, workload, control);
@@ -94,7 +99,8 @@ public final class Simulation {
   }
 
   private CommandChecker checker(int group) {
-    return workload.checker(group);
+    CommandChecker checker = workload.checker(group);
+ return backups == null ? checker : backups.recording(group, checker);
   }
 
   public static RunResult run(Scenario scenario) {
@@ -132,7 +138,12 @@ public final class Simulation {
     time.at(CLIENTS_START_NANOS, workload::start);
     nemesis.schedule(scenario.faults());
     watchForLeaderlessness(0);
-    runUntil(scenario.chaosMillis() * NANOS_PER_MILLI);
+    long chaosNanos = scenario.chaosMillis() * NANOS_PER_MILLI;
+    if (backups != null) {
+      time.at(CLIENTS_START_NANOS, backups.chain()::start);
+      backups.runUntil(chaosNanos, this::runUntil);
+    }
+    runUntil(chaosNanos);
     if (world.violation() == null) {
       recover();
     }
@@ -145,12 +156,18 @@ public final class Simulation {
     long healed = time.nowNanos();
     runUntil(healed + LOAD_AFTER_FAULTS_NANOS);
     workload.stop();
+    if (backups != null) {
+      backups.chain().stop();
+    }
     while (world.violation() == null && !convergence.missing().isEmpty()) {
       if (time.nowNanos() > healed + (control == null ? RECOVERY_NANOS : RESHARDING_NANOS)) {
         throw new Violation(
             "everything recovers in time", String.join("; ", convergence.missing()));
       }
       runUntil(time.nowNanos() + POLL_NANOS);
+    }
+    if (backups != null) {
+      backups.check(this::runUntil);
     }
     workload.beginFinalRead();
     long terms = convergence.terms();

@@ -113,7 +113,7 @@ public final class SimulatedControlPlane {
   }
 
   /** The calls of one process to the nodes. */
-  SimulatedNodeCalls calls(RouterProcess caller) {
+  public SimulatedNodeCalls calls(RouterProcess caller) {
     return new SimulatedNodeCalls(
         world, caller, placement == null ? status -> status : placement.health()::withReport);
   }
@@ -126,6 +126,11 @@ public final class SimulatedControlPlane {
       placement.healed();
       operator.releasePlanner();
     }
+  }
+
+  /** The newest state that the node's process has seen; empty before the first. */
+  public Optional<ClusterState> stateOn(int node) {
+    return Optional.ofNullable(nodes.get(node)).flatMap(SimulatedNodeControl::state);
   }
 
   public StepInterceptor steps() {

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.control;
 
+import dev.flotilla.simulation.world.Topology;
 import java.util.function.UnaryOperator;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
@@ -20,12 +21,15 @@ import java.util.function.Consumer;
  *
  * @param withHealth adds a node's health report to its status
  */
-record SimulatedNodeCalls(World world, RouterProcess caller, UnaryOperator<NodeStatus> withHealth) implements NodeCalls {
+public record SimulatedNodeCalls(World world, RouterProcess caller, UnaryOperator<NodeStatus> withHealth) implements NodeCalls {
   private static final long STATUS_TIMEOUT_NANOS = 1_000_000_000L;
   private static final long KEEP_ALIVE_NANOS = 500_000_000L;
 
   @Override
   public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
+    if (Topology.isNode(caller.endpoint())) {
+      world.host(caller.endpoint()).troubles().driverAsks(world.timeline());
+    }
     CompletableFuture<Optional<NodeStatus>> answer =
         call(
             node,
@@ -58,7 +62,8 @@ record SimulatedNodeCalls(World world, RouterProcess caller, UnaryOperator<NodeS
                 }));
   }
 
-  private <T> CompletableFuture<Optional<T>> call(
+  /** Empty when the node has ended, or a message may be lost. */
+  public <T> CompletableFuture<Optional<T>> call(
       int node, BiConsumer<NodeRuntime, Consumer<T>> serve) {
     CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
     Runnable fail = () -> caller.execute(() -> answer.complete(Optional.empty()));

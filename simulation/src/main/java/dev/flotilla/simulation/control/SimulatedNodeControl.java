@@ -64,7 +64,7 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   void start() {
     SimulatedPlacement placement = plane.placement();
     if (placement != null) {
-      placement.health().start(host, process, () -> Optional.ofNullable(state));
+      placement.health().start(host, process, this::state);
     }
     runtime
         .events()
@@ -80,6 +80,10 @@ final class SimulatedNodeControl implements NodeAgent.Node {
                 StateKeys.PREFIX,
                 copy -> process.execute(() -> ClusterState.of(copy).ifPresent(this::learn)));
     process.execute(agent::wake);
+  }
+
+  Optional<ClusterState> state() {
+    return Optional.ofNullable(state);
   }
 
   Layout layout() {

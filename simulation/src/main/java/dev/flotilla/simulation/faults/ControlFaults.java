@@ -1,5 +1,8 @@
 package dev.flotilla.simulation.faults;
 
+import dev.flotilla.simulation.backup.SimulatedBackups;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.simulation.control.Operator;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
@@ -24,11 +27,16 @@ public final class ControlFaults {
   private final World world;
   private final SimulatedControlPlane plane;
   private final Saturation saturation;
+  private final @Nullable BackupFaults backups;
 
   /** Ends the skews that last. */
   private final List<Runnable> skews = new ArrayList<>();
 
-  public ControlFaults(World world, SimulatedControlPlane plane, Saturation saturation) {
+  /**
+   * @param backups null when the cluster is not backed up
+   */
+  public ControlFaults(World world, SimulatedControlPlane plane, Saturation saturation, @Nullable SimulatedBackups backups) {
+    this.backups = backups == null ? null : new BackupFaults(world, backups);
     this.world = world;
     this.plane = plane;
     this.saturation = saturation;
@@ -36,6 +44,10 @@ public final class ControlFaults {
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
     Operator operator = plane.operator();
+    if (fault.kind().needsBackups()) {
+      Objects.requireNonNull(backups).inject(fault, host, nemesis);
+      return;
+    }
     if (fault.kind().needsPlanner()) {
       new PlacementFaults(world, operator, nemesis).inject(fault, host);
       return;
@@ -139,5 +151,8 @@ public final class ControlFaults {
   void heal() {
     plane.heal();
     skews.forEach(Runnable::run);
+    if (backups != null) {
+      backups.heal();
+    }
   }
 }

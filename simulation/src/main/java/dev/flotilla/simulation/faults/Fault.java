@@ -131,10 +131,30 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** An operator allows amount replicas per node. */
     REPLICA_LIMIT,
     /** An operator lets the planner even out the few bytes that a run has. */
-    BALANCE_BYTES;
+    BALANCE_BYTES,
+
+    // The kinds below need the backup service.
+
+    /** The wall clocks of a majority of the group's nodes are amount hours ahead from now on. */
+    CLOCKS_AHEAD,
+    /** The backup's target refuses all calls. */
+    TARGET_DOWN,
+    /** The backup's agent is killed after its Nth write to the target (N = amount). */
+    AGENT_KILLED,
+    /** Of the group that acknowledges the chain's next write, all nodes but one are killed. */
+    MAJORITY_LOST,
+    /**
+     * The group's leader loses its followers, who notice that at once. Everyone else reaches it, so
+     * for a while two leaders answer.
+     */
+    LEADER_DESERTED;
+
+    public boolean needsBackups() {
+      return compareTo(CLOCKS_AHEAD) >= 0;
+    }
 
     public boolean needsPlanner() {
-      return compareTo(DEATH) >= 0;
+      return compareTo(DEATH) >= 0 && !needsBackups();
     }
 
     public boolean needsControlPlane() {

@@ -113,7 +113,8 @@ public record FaultPlanner(
     int duration =
         switch (kind) {
           case STRAND -> MIN_STRAND_MILLIS + random.nextInt(3_500);
-          case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW -> 500 + random.nextInt(5_000);
+          case LEADER_DESERTED -> 500 + random.nextInt(1_000);
+ case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW, TARGET_DOWN -> 500 + random.nextInt(5_000);
           default -> duration();
         };
     int amount =
@@ -139,14 +140,16 @@ public record FaultPlanner(
           case CROWDED_DISK -> 70 + random.nextInt(25);
           case REPLICA_LIMIT -> 1 + random.nextInt(4);
           case DEATH, ZONE_DEATH, JOIN, STUTTER, NO_BALANCER, STALLED_DRIVER -> 0;
-          case PLACEMENT_PAUSED, BALANCE_BYTES -> 0;
+          case PLACEMENT_PAUSED, BALANCE_BYTES, TARGET_DOWN, MAJORITY_LOST, LEADER_DESERTED -> 0;
+          case CLOCKS_AHEAD -> 1 + random.nextInt(2);
+          case AGENT_KILLED -> 1 + random.nextInt(12);
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->
               random.nextInt(Integer.MAX_VALUE);
           case KILL, POWER_LOSS_OF_ALL, PAUSE, ISOLATE, CONNECTION_BREAK, BALANCER_RESTART, WIPE ->
               0;
         };
-    if (kind == Kind.TRANSFER || kind == Kind.STRAND) {
+    if (kind == Kind.TRANSFER || kind == Kind.STRAND || kind == Kind.LEADER_DESERTED) {
       node = 0;
     }
     if (kind == Kind.BALANCER_RESTART) {

@@ -54,7 +54,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
       case STALLED_DRIVER ->
           Objects.requireNonNullElse(world.leader(Topology.META), host)
               .troubles()
-              .stallDriver(world.timeline().nowNanos() + fault.forMillis() * NANOS_PER_MILLI);
+              .stallDriver(fault.forMillis() * NANOS_PER_MILLI);
       case MAINTENANCE -> maintain(fault, host);
       case PLACEMENT_PAUSED -> set(fault, "paused", "true");
       case REPLICA_LIMIT -> set(fault, "max-replicas", String.valueOf(fault.amount()));

@@ -37,7 +37,10 @@ public final class ElasticWorkload extends Workload {
   private final KeyWatchClient watch;
   private int saturatingWrites;
 
-  public ElasticWorkload(World world, WorkloadPlan plan, MetaChecker meta) {
+  /**
+   * @param usesKeyspace whether a client writes to {@link Topology#KEYSPACE}. It deletes any key
+   */
+  public ElasticWorkload(World world, WorkloadPlan plan, MetaChecker meta, boolean usesKeyspace) {
     super(world);
     this.meta = meta;
     kv = new KvWorkload(world, plan, meta);
@@ -45,7 +48,7 @@ public final class ElasticWorkload extends Workload {
     mvcc =
         new MvccWorkload(
             world,
-            plan.resized(hasKeyspace ? 1 : 0, plan.operations()),
+            plan.resized(hasKeyspace && usesKeyspace ? 1 : 0, plan.operations()),
             hasKeyspace ? List.of(Topology.KEYSPACE) : List.of());
     SplittableRandom random = world.randomStream(9_900, 0);
     clients.addAll(kv.clients());

@@ -35,7 +35,7 @@ public final class Host {
 
   /** One node process. */
   private record NodeProcess(
-      int generation, NodeRuntime runtime, NodePort port, List<SimulatedThread> threads) {}
+      int generation, NodeEnvironment environment, NodeRuntime runtime, NodePort port, List<SimulatedThread> threads) {}
 
   /** Why a process ended by itself. */
   public record Exit(int code, String reason) {}
@@ -164,10 +164,18 @@ public final class Host {
   }
 
   public NodeRuntime runtime() {
+    return running().runtime();
+  }
+
+  public NodeEnvironment environment() {
+    return running().environment();
+  }
+
+  private NodeProcess running() {
     if (process == null) {
       throw new IllegalStateException("node " + id + " is down");
     }
-    return process.runtime();
+    return process;
   }
 
   /** Why the last process ended, if it ended by itself; else null. */
@@ -294,16 +302,17 @@ public final class Host {
     exit = null;
     NodePort port = new NodePort(world, this, generation);
 
+    NodeEnvironment environment = new NodeEnvironment(
+                  clock,
+                  disk,
+                  port,
+                  new SeededStreams(world.random().roll(id, generation) ^ startCount));
     NodeRuntime runtime;
     try {
       runtime =
           NodeRecovery.recover(
               world.plan().nodeOptions(id),
-              new NodeEnvironment(
-                  clock,
-                  disk,
-                  port,
-                  new SeededStreams(world.random().roll(id, generation) ^ startCount)),
+              environment,
               replicas.atStart(),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
@@ -333,7 +342,7 @@ public final class Host {
     runtime.applier().onWork(applier::wake);
     runtime.snapshots().onWork(snapshots::wake);
     List<SimulatedThread> threads = List.of(loop, applier, snapshots);
-    process = new NodeProcess(generation, runtime, port, threads);
+    process = new NodeProcess(generation, environment, runtime, port, threads);
     replicas.recovered(runtime);
     world.trace().event(id, "start", generation, 0, 0);
     withoutDiskFaults(() -> world.observer().started(this));
@@ -482,7 +491,7 @@ public final class Host {
   }
 
   /** Runs a check, or the simulator's own work on the disk, without disk faults. */
-  void withoutDiskFaults(Runnable check) {
+  public void withoutDiskFaults(Runnable check) {
     diskFaults.setSuspended(true);
     try {
       world.check(check);

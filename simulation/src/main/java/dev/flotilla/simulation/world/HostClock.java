@@ -43,6 +43,16 @@ public final class HostClock implements Clock {
     return (wallMillis - WALL_ORIGIN_MILLIS) * PER_MILLION;
   }
 
+  /** What a wall clock that has never jumped shows at an instant of the timeline. */
+  public static long wallMillisAt(long timelineNanos) {
+    return WALL_ORIGIN_MILLIS + timelineNanos / PER_MILLION;
+  }
+
+  /** How far faults have set the wall clock ahead. */
+  public long wallOffsetMillis() {
+    return wallOffsetMillis;
+  }
+
   public void jumpWall(long millis) {
     wallOffsetMillis += millis;
     maxWallOffsetMillis = Math.max(maxWallOffsetMillis, wallOffsetMillis);

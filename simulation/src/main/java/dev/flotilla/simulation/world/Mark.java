@@ -158,7 +158,24 @@ public enum Mark {
   SHARE_CHANGED,
   REPLICA_MOVE_GIVEN_UP,
   STEP_WAITED,
-  ENDED_WITHIN_ONE_OF_EVEN;
+  ENDED_WITHIN_ONE_OF_EVEN,
+
+  // Backups
+  CUT_VOID,
+  CUT_RESTORED_FROM_ARCHIVE,
+  CUT_RESTORED_FROM_LOGS,
+  
+  CUT_WITH_FROZEN_SLOTS,
+  CUT_WITH_CLOCKS_AN_HOUR_APART,
+  END_RESTORED,
+  RESTORED_INTO_OTHER_GROUPS,
+  OBJECT_SHARED,
+  BACKUP_PRUNED,
+  GAP_IN_ARCHIVE,
+  TARGET_DOWN,
+  AGENT_KILLED,
+  SURVIVOR_RECOVERED,
+  UNCOMMITTED_ENTRY_RECOVERED;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {
@@ -177,6 +194,10 @@ public enum Mark {
 
   public boolean isOfPlanner() {
     return isBetween(NODE_JOINED, ENDED_WITHIN_ONE_OF_EVEN);
+  }
+
+  public boolean isOfBackups() {
+    return isBetween(CUT_VOID, UNCOMMITTED_ENTRY_RECOVERED);
   }
 
   private boolean isBetween(Mark first, Mark last) {

@@ -26,7 +26,7 @@ public final class World {
   public static final String CLUSTER = "simulated";
 
   /** Time until peers notice a closed connection. */
-  private static final long NOTICE_NANOS = 300_000;
+  public static final long NOTICE_NANOS = 300_000;
 
   /** Opens the state machine of a host's replica. */
   @FunctionalInterface
@@ -182,9 +182,9 @@ public final class World {
     keyspaces.add(group);
   }
 
-  /** Sets what runs in each node process besides its replicas. */
+  /** Adds to what runs in each node process besides its replicas. */
   public void onStart(Consumer<Host> listener) {
-    onStart = listener;
+    onStart = onStart.andThen(listener);
   }
 
   public SimulatedNetwork network() {

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.mutants;
 
+import dev.flotilla.simulation.ScriptedRuns;
+import java.util.function.LongFunction;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
@@ -27,12 +29,7 @@ import java.util.function.UnaryOperator;
  */
 enum Focus {
   /** Everything, as drawn. */
-  SWARM(UnaryOperator.identity()) {
-    @Override
-    Scenario scenario(long seed) {
-      return Scenarios.draw(seed, Scenarios.Profile.SWARM);
-    }
-  },
+  SWARM(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.SWARM))),
 
   /** Leaders come and go, messages are repeated. */
   ELECTIONS(sketch ->
@@ -208,38 +205,63 @@ enum Focus {
           .fault(Kind.MEMBERS, 150, 0, 0)),
 
   /** Slots move there and back under load, while nodes restart and clocks differ. */
-  MOVES(UnaryOperator.identity()) {
-    @Override
-    Scenario scenario(long seed) {
-      return MoveScenarios.thereAndBack(seed);
-    }
-  },
+  MOVES(new Script(MoveScenarios::thereAndBack)),
 
   /** Moves are aborted, their steps come late, and their decisions take long. */
-  LATE_STEPS(UnaryOperator.identity()) {
-    @Override
-    Scenario scenario(long seed) {
-      return MoveScenarios.lateSteps(seed);
-    }
-  },
+  LATE_STEPS(new Script(MoveScenarios::lateSteps)),
 
   /** Answers to clients are lost just before their slots move. */
-  REROUTES(UnaryOperator.identity()) {
-    @Override
-    Scenario scenario(long seed) {
-      return MoveScenarios.lostAnswers(seed);
-    }
-  };
+  REROUTES(new Script(MoveScenarios::lostAnswers)),
 
-  private final UnaryOperator<Sketch> changes;
+  /** Nodes join. */
+  GROWTH(new Script(ScriptedRuns::growth)),
+
+  /** The only free node has no room. */
+  FULL_TARGET(new Script(ScriptedRuns::fullTarget)),
+
+  /** An operator works against the planner. */
+  LEADERS_MOVED_BACK(new Script(ScriptedRuns::leadersMovedBack)),
+
+  /** Nodes are away, and not dead. */
+  MAINTENANCE(new Script(ScriptedRuns::maintenance)),
+
+  /** The driver hears too little. */
+  LATE_REPORTS(new Script(ScriptedRuns::lateReports)),
+
+  /** Half of the nodes are down. */
+  MANY_DOWN(new Script(ScriptedRuns::manyDown)),
+
+  /** A group needs two changes, and a target is dead. */
+  STUCK_MOVE(new Script(ScriptedRuns::stuckMove)),
+
+  /** All nodes are slow, and then two are sick. */
+  SICKNESS(new Script(ScriptedRuns::sickness)),
+
+  /** Slots should move while a node is down. */
+  UNEVEN_BYTES(new Script(ScriptedRuns::unevenBytes)),
+
+  /** Backups of a cluster whose clients write as fast as they can. */
+  CUTS(new Script(ScriptedRuns::cuts)),
+
+  /** Cuts meet leaders that have no majority. */
+  DESERTED_LEADERS(new Script(ScriptedRuns::desertedLeaders));
+
+  /** Gives the scenario of each seed. */
+  private record Script(LongFunction<Scenario> scenarios) {}
+
+  private final Script script;
+
+  Focus(Script script) {
+    this.script = script;
+  }
 
   Focus(UnaryOperator<Sketch> changes) {
-    this.changes = changes;
+    this(new Script(seed -> changes.apply(new Sketch(seed)).scenario()));
   }
 
   /** The scenario of a seed. */
   Scenario scenario(long seed) {
-    return changes.apply(new Sketch(seed)).scenario();
+    return script.scenarios.apply(seed);
   }
 
   /** A swarm's scenario, cut down to one group and redrawn where it matters. */

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.mutants;
 
+import java.util.regex.Pattern;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -65,7 +67,9 @@ final class Hunt {
   }
 
   private final Properties knownSeeds = new Properties();
+  private final List<Path> classPath;
   private final MutantCompiler compiler;
+  private @Nullable PackageUsers users;
   private final ConcurrentSkipListSet<Run> runs = new ConcurrentSkipListSet<>();
 
   Hunt() throws IOException {
@@ -73,9 +77,10 @@ final class Hunt {
       knownSeeds.load(file);
     }
     String booter = System.getProperty("surefire.test.class.path");
-    compiler =
-        new MutantCompiler(
-            repository(), booter == null ? System.getProperty("java.class.path") : booter);
+    String entries = booter == null ? System.getProperty("java.class.path") : booter;
+    classPath =
+        Pattern.compile(File.pathSeparator).splitAsStream(entries).map(Path::of).toList();
+    compiler = new MutantCompiler(repository(), classPath);
   }
 
   /** The folder that holds all modules, from wherever the tests are run. */
@@ -88,6 +93,13 @@ final class Hunt {
       }
     }
     return at;
+  }
+
+  private synchronized PackageUsers users() throws IOException {
+    if (users == null) {
+      users = new PackageUsers(classPath);
+    }
+    return users;
   }
 
   /** For each mutant so far, all runs up to the one that caught it. */
@@ -122,7 +134,7 @@ final class Hunt {
   Result hunt(Mutant mutant, int starts) throws IOException {
     long startedNanos = System.nanoTime();
     SeedRun simulator =
-        new MutantLoader(compiler.compile(mutant), Hunt.class.getClassLoader()).simulator();
+        new MutantLoader(compiler.compile(mutant), users(), Hunt.class.getClassLoader()).simulator();
     int[] seedsToCatch = new int[starts];
     String violation = null;
     for (int start = 0; start < starts; start++) {

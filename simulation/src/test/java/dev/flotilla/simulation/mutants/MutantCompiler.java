@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.mutants;
 
+import org.jspecify.annotations.Nullable;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -26,18 +27,29 @@ import javax.tools.JavaFileManager;
 import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
+import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
 /** Patches the sources of a mutant and compiles just those against everything else. */
 final class MutantCompiler {
-  private static final List<String> MODULES = List.of("raft-node", "kv-fsm", "client", "control");
+  private static final List<String> MODULES = List.of("raft-node", "kv-fsm", "client", "control", "backup");
 
-  private final Path repository;
-  private final String classPath;
+  
+  private final List<Path> classPath;
+  private final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 
-  MutantCompiler(Path repository, String classPath) {
-    this.repository = repository;
+  /** By file name: no two types of these modules share a name. */
+  private final Map<String, Path> sourceFiles = new TreeMap<>();
+
+  private @Nullable StandardJavaFileManager files;
+
+  MutantCompiler(Path repository, List<Path> classPath) throws IOException {
     this.classPath = classPath;
+    for (String module : MODULES) {
+      try (Stream<Path> found = Files.walk(repository.resolve(module).resolve("src/main/java"))) {
+        found.forEach(file -> sourceFiles.putIfAbsent(file.getFileName().toString(), file));
+      }
+    }
   }
 
   /** The mutant's sources, by the names of their types. */
@@ -54,37 +66,34 @@ final class MutantCompiler {
   }
 
   /** The mutant's classes, by name. */
-  Map<String, byte[]> compile(Mutant mutant) throws IOException {
+  synchronized Map<String, byte[]> compile(Mutant mutant) throws IOException {
     Map<String, String> sources = patch(mutant);
     List<JavaFileObject> units = new ArrayList<>();
     for (Map.Entry<String, String> source : sources.entrySet()) {
       units.add(new Source(fileOf(source.getKey()), source.getValue()));
     }
-    JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
     StringWriter messages = new StringWriter();
-    try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null);
-        Classes classes = new Classes(files)) {
-      List<String> options =
-          List.of("-proc:none", "-nowarn", "-parameters", "-g", "-classpath", classPath);
-      if (!compiler.getTask(messages, classes, null, options, null, units).call()) {
-        throw new AssertionError("mutant " + mutant.name() + " does not compile:\n" + messages);
-      }
-      return classes.made();
+    Classes classes = new Classes(files());
+    List<String> options = List.of("-proc:none", "-nowarn", "-parameters", "-g");
+    if (!compiler.getTask(messages, classes, null, options, null, units).call()) {
+      throw new AssertionError("mutant " + mutant.name() + " does not compile:\n" + messages);
     }
+    return classes.made();
   }
 
-  /** A type's source file, wherever it has moved to: no two types of these modules share a name. */
-  private Path fileOf(String type) throws IOException {
-    for (String module : MODULES) {
-      Path sources = repository.resolve(module).resolve("src/main/java");
-      try (Stream<Path> files = Files.walk(sources)) {
-        Optional<Path> found = files.filter(file -> file.endsWith(type + ".java")).findFirst();
-        if (found.isPresent()) {
-          return found.get();
-        }
-      }
+  /** Opening the class path takes longer than compiling a mutant, so all mutants share it. */
+  private StandardJavaFileManager files() throws IOException {
+    if (files == null) {
+      files = compiler.getStandardFileManager(null, null, null);
+      files.setLocationFromPaths(StandardLocation.CLASS_PATH, classPath);
     }
-    throw new AssertionError("no module under test has a type " + type);
+    return files;
+  }
+
+  /** A type's source file, wherever it has moved to. */
+  private Path fileOf(String type) {
+    return Optional.ofNullable(sourceFiles.get(type + ".java"))
+        .orElseThrow(() -> new AssertionError("no module under test has a type " + type));
   }
 
   /**

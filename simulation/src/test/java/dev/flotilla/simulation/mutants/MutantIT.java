@@ -98,19 +98,19 @@ final class MutantIT {
   private static void write(List<Hunt.Result> results) throws IOException {
     StringBuilder table = new StringBuilder();
     table
-        .append("| mutant | hazard | the bug | runs | seeds to catch | what gave it away |\n")
-        .append("| --- | --- | --- | --- | --- | --- |\n");
+        .append("| mutant | hazard | the bug | runs | seeds to catch | what gave it away | ms |\n")
+.append("| --- | --- | --- | --- | --- | --- | --- |\n");
     for (Hunt.Result result : results) {
       Mutant mutant = result.mutant();
       table.append(
-          "| %s | %s | %s | %s | %s | %s |%n"
+          "| %s | %s | %s | %s | %s | %s | %d |%n"
               .formatted(
                   mutant.name(),
                   mutant.hazards(),
                   mutant.what(),
                   mutant.focus(),
                   seeds(result),
-                  result.rule()));
+                  result.rule(), result.millis()));
     }
     Path target = Files.createDirectories(Path.of("target"));
     Files.writeString(target.resolve("mutants.md"), table);

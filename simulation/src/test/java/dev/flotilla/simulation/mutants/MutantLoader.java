@@ -1,27 +1,29 @@
 package dev.flotilla.simulation.mutants;
 
+import java.util.Set;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks among a mutant's classes first, and defines every other class of ours anew, so that all of
- * them meet the mutant's. What nobody mutates (libraries, generated messages) is shared.
+ * Looks among a mutant's classes first, and defines anew every package that can reach them. All
+ * other classes are shared, so they are loaded and compiled only once.
  */
 final class MutantLoader extends ClassLoader {
-  private static final String OURS = "dev.flotilla.";
-  private static final String GENERATED = "dev.flotilla.proto.";
+  static final String GENERATED = "dev.flotilla.proto.";
 
   static {
     registerAsParallelCapable();
   }
 
   private final Map<String, byte[]> mutated;
+  private final Set<String> packages;
 
-  MutantLoader(Map<String, byte[]> mutated, ClassLoader parent) {
+  MutantLoader(Map<String, byte[]> mutated, PackageUsers users, ClassLoader parent) {
     super(parent);
     this.mutated = mutated;
+    this.packages = users.reaching(mutated.keySet());
   }
 
   /** A simulator with the mutant in it. */
@@ -36,7 +38,7 @@ final class MutantLoader extends ClassLoader {
 
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (!name.startsWith(OURS) || name.startsWith(GENERATED) || isShared(name)) {
+    if (!packages.contains(PackageUsers.packageOf(name)) || isShared(name)) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {

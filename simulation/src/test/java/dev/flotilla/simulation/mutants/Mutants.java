@@ -18,7 +18,7 @@ final class Mutants {
             MvccMutants.all(),
             AnswerMutants.all(),
             MembershipMutants.all(),
-            MoveMutants.all())
+            MoveMutants.all(), PlannerMutants.all(), BackupMutants.all())
         .flatMap(List::stream)
         .toList();
   }

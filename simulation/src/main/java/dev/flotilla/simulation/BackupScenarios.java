@@ -1,0 +1,55 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.FaultPlanner;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Topology;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+/** Generates scenarios of clusters that are backed up while their slots move. */
+public final class BackupScenarios {
+  private static final int REPLICAS = 3;
+
+  /** The chain of writes does most of the work. */
+  private static final WorkloadPlan WORKLOAD = new WorkloadPlan(2, 400, 16, 150, 20, 20, 30, 0, 20, 8);
+
+  private BackupScenarios() {}
+
+  static Scenario draw(long seed, Scenarios.Profile profile) {
+    SplittableRandom random = new SplittableRandom(seed);
+    int nodes = REPLICAS + random.nextInt(4);
+    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    for (int group : List.of(Topology.META, Topology.KEYSPACE, 1, 2)) {
+      TreeSet<Integer> members = new TreeSet<>();
+      while (members.size() < REPLICAS) {
+        members.add(1 + random.nextInt(nodes));
+      }
+      hosted.put(group, members);
+    }
+    Topology topology = new Topology(nodes, hosted, 1 + random.nextInt(2));
+    int chaosMillis = 6_000 + random.nextInt(4_000);
+    List<Fault> faults =
+        new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
+            .drawWithChanges(profile.faults);
+    Scenario calm = of(seed, topology, faults, chaosMillis);
+    return random.nextBoolean() ? calm : calm.withLinks(Scenarios.links(random.split(), profile));
+  }
+
+  /** On a good network. The cluster must have {@link Topology#KEYSPACE}. */
+  public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
+    return new Scenario(
+        seed,
+        Scenario.Store.BOTH,
+        ElasticScenarios.cluster(topology, new SplittableRandom(~seed)),
+        LinkConditions.CALM,
+        WORKLOAD,
+        faults,
+        chaosMillis,
+        EnumSet.of(Scenario.Service.BACKUPS));
+  }
+}

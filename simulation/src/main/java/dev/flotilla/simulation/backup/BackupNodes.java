@@ -1,0 +1,131 @@
+package dev.flotilla.simulation.backup;
+
+import dev.flotilla.control.backup.CutCalls;
+import dev.flotilla.control.backup.CutCoordinator;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.HoldReply;
+import dev.flotilla.proto.source.v1.HoldRequest;
+import dev.flotilla.proto.source.v1.ReleaseReply;
+import dev.flotilla.proto.source.v1.ReleaseRequest;
+import dev.flotilla.raft.BackupHandler;
+import dev.flotilla.raft.backup.PinnedCheckpoints;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.workload.WriteChain;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.World;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+/** The real parts that a node has for backups, wired as the server wires them. */
+final class BackupNodes {
+  /** After a hold, the chain writes as fast as it can for this long. */
+  private static final long HURRY_NANOS = 12_000_000L;
+
+  /** Of one node process. */
+  record Parts(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
+
+  
+  private final SimulatedControlPlane plane;
+  private final WriteChain chain;
+  private final SplittableRandom random;
+  private final Map<Integer, Parts> parts = new TreeMap<>();
+
+  /** The calls of a cut leave at different times, so that writes can pass between them. */
+  private final long maxSkewNanos;
+
+  BackupNodes(World world, SimulatedControlPlane plane, WriteChain chain) {
+    
+    this.plane = plane;
+    this.chain = chain;
+    this.random = world.randomStream(22_001, 0);
+    this.maxSkewNanos = 4_000_000L << random.nextInt(3);
+    world.onStart(host -> host.withoutDiskFaults(() -> started(host)));
+  }
+
+  private void started(Host host) {
+    RouterProcess process = Objects.requireNonNull(host.router());
+    CutCoordinator coordinator =
+        new CutCoordinator(
+            Topology.META, new Calls(process), StateStore.in(process.meta()), process.environment());
+    try {
+      parts.put(
+          host.id(),
+          new Parts(
+              coordinator,
+              new PinnedCheckpoints(
+                  host.runtime().backup(),
+                  host.environment(),
+                  0,
+                  task -> process.execute(() -> host.withoutDiskFaults(task)))));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The node must be up. */
+  Parts of(Host host) {
+    return Objects.requireNonNull(parts.get(host.id()));
+  }
+
+  /** One attempt, on a node that takes itself for the leader of {@code meta}. */
+  CompletableFuture<Cut> cut(Host host) {
+    return plane
+        .stateOn(host.id())
+        .map(of(host).coordinator()::take)
+        .orElseGet(() -> CompletableFuture.failedFuture(new IOException("meta is not known yet")));
+  }
+
+  private final class Calls implements CutCalls {
+    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+
+    private final RouterProcess caller;
+
+    Calls(RouterProcess caller) {
+      this.caller = caller;
+    }
+
+    @Override
+    public CompletableFuture<Optional<HoldReply>> hold(
+        int node, String address, HoldRequest request) {
+      if (request.getLimitMillis() > 0) {
+        chain.hurry(HURRY_NANOS);
+      }
+      return call(node, backup -> backup.hold(request));
+    }
+
+    @Override
+    public CompletableFuture<Optional<ReleaseReply>> release(
+        int node, String address, ReleaseRequest request) {
+      return call(node, backup -> backup.release(request));
+    }
+
+    private <T> CompletableFuture<Optional<T>> call(
+        int node, Function<BackupHandler, CompletableFuture<T>> serve) {
+      CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
+      caller.after(
+          random.nextLong(maxSkewNanos),
+          () -> {
+            var _ =
+                plane
+                    .calls(caller)
+                    .<T>call(
+                        node,
+                        (runtime, reply) -> {
+                          var _ = serve.apply(runtime.backup()).thenAccept(reply);
+                        })
+                    .thenAccept(answer::complete);
+          });
+      caller.after(TIMEOUT_NANOS, () -> answer.complete(Optional.empty()));
+      return answer;
+    }
+  }
+}

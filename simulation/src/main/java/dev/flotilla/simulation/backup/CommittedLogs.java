@@ -1,0 +1,78 @@
+package dev.flotilla.simulation.backup;
+
+import dev.flotilla.proto.source.v1.CutGroup;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.simulation.check.CommandChecker;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import dev.flotilla.proto.mvcc.v1.CommandResult;
+
+/** Every entry that the groups have applied, and the highest numbers that clients may have seen. */
+final class CommittedLogs {
+  private final Map<Integer, List<CommittedEntry>> logs = new TreeMap<>();
+  private final Set<Long> leases = new TreeSet<>();
+  private long highestNumber;
+
+  /** Records what a group's checker sees. */
+  CommandChecker recording(int group, CommandChecker checker) {
+    List<CommittedEntry> log = logs.computeIfAbsent(group, _ -> new ArrayList<>());
+    return new CommandChecker() {
+      @Override
+      public void applied(CommittedEntry entry, List<byte[]> results) {
+        log.add(entry);
+        noteNumber(entry.index());
+        if (entry.fromClients()) {
+          results.forEach(result -> noteResult(group, result));
+        }
+        checker.applied(entry, results);
+      }
+
+      @Override
+      public void queried(int node, long index, byte[] query, byte[] result) {
+        checker.queried(node, index, query, result);
+      }
+    };
+  }
+
+  private void noteResult(int group, byte[] bytes) {
+    if (group >= Topology.KEYSPACE) {
+      CommandResult result = Protobufs.parse(CommandResult.parser(), bytes);
+      noteNumber(result.getRevision());
+      leases.add(result.getLease());
+    } else {
+      noteNumber(
+          Protobufs.parse(dev.flotilla.proto.kv.v1.CommandResult.parser(), bytes).getRevision());
+    }
+  }
+
+  void noteNumber(long number) {
+    highestNumber = Math.max(highestNumber, number);
+  }
+
+  /** Of all revisions and log indexes, which are the positions of watches. */
+  long highestNumber() {
+    return highestNumber;
+  }
+
+  /** Returns whether no lease has had this id. */
+  boolean noteLease(long id) {
+    return leases.add(id);
+  }
+
+  /** The entries from the first up to a position of a cut. */
+  List<CommittedEntry> upTo(CutGroup end) {
+    List<CommittedEntry> log = logs.getOrDefault(end.getGroup(), List.of());
+    int count = (int) end.getIndex();
+    if (count > log.size() || log.get(count - 1).term() != end.getTerm()) {
+      throw new Violation("a cut has only committed entries", Protobufs.oneLine(end));
+    }
+    return log.subList(0, count);
+  }
+}

@@ -1,0 +1,104 @@
+package dev.flotilla.simulation.backup;
+
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.recover.LogSource;
+import dev.flotilla.backup.recover.SurvivorLog;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.raft.core.Role;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.replica.ReplicaCopies;
+import dev.flotilla.simulation.workload.WriteChain;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import dev.flotilla.simulation.workload.WriteChain.Write;
+
+/**
+ * Takes a group's majority away just after it has acknowledged a write, when its followers do not
+ * know of the commit yet. What a recovery reads from a survivor that took part must have the write.
+ * The recovery goes no further, because the other nodes come back.
+ */
+public final class RecoveryCheck {
+  private final World world;
+  private final List<Consumer<List<Host>>> waiting = new ArrayList<>();
+
+  RecoveryCheck(World world, WriteChain chain) {
+    this.world = world;
+    chain.onAcked(this::acked);
+  }
+
+  /**
+   * @param lose stops the given nodes
+   */
+  public void atNextWrite(Consumer<List<Host>> lose) {
+    waiting.add(lose);
+  }
+
+  
+
+  private void acked(Write write, int group) {
+    CoreStatus leader = waiting.isEmpty() ? null : world.leaderStatus(group);
+    if (leader == null) {
+      return;
+    }
+    List<Host> hosts = world.hostsOf(group).stream().map(world::host).toList();
+    for (Host host : hosts) {
+      CoreStatus status = host.status(group);
+      if (status != null
+          && status.role() == Role.FOLLOWER
+          && status.lastTerm() == leader.term()
+          && status.durableIndex() >= leader.commitIndex()) {
+        waiting.removeFirst().accept(hosts.stream().filter(other -> !other.equals(host)).toList());
+        RouterProcess process = Objects.requireNonNull(host.router());
+        var _ =
+            host.runtime()
+                .copyReplica(group, false)
+                .thenAccept(copy ->
+                    process.execute(() -> host.withoutDiskFaults(() -> recover(host, copy, write))));
+        return;
+      }
+    }
+  }
+
+  private void recover(Host survivor, ReplicaCopy copy, Write write) {
+    ReplicaCopies files = new ReplicaCopies(survivor.disk());
+    LogSource log =
+        new SurvivorLog(
+            "n" + survivor.id(),
+            copy,
+            request -> files.read(request.getFolder(), request.getFile(), request.getOffset()));
+    GroupSpec group =
+        GroupSpec.newBuilder()
+            .setId(copy.getGroup())
+            .setName("g" + copy.getGroup())
+            .setKind(write.isInKeyspace() ? GroupKind.GROUP_KIND_MVCC : GroupKind.GROUP_KIND_KV)
+            .build();
+    try (Replay replay =
+        log.replay(group, Workspace.inMemory(new SimulatedDisk()), ProgressMeter.silent())) {
+      if (!ChainReader.has(replay.machine(), write).orElse(true)) {
+        throw new Violation(
+            "a recovery keeps what the survivor has acknowledged",
+            "%s of g%d lacks %s".formatted(log.description(), copy.getGroup(), write));
+      }
+      world.marks().hit(Mark.SURVIVOR_RECOVERED);
+      world
+          .marks()
+          .hitIf(log.committed().getIndex() < log.end().getIndex(), Mark.UNCOMMITTED_ENTRY_RECOVERED);
+      files.drop(copy.getFolder());
+    } catch (IOException e) {
+      throw new Violation("a survivor's copy can be replayed", e.toString(), e);
+    }
+  }
+}

@@ -1,0 +1,237 @@
+package dev.flotilla.simulation.backup;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.ReplayedGroups;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.backup.restore.Rebuild;
+import dev.flotilla.backup.restore.RestoredCluster;
+import dev.flotilla.backup.write.CutFormat;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.Genesis;
+import dev.flotilla.kv.KvCopy;
+import dev.flotilla.kv.KvOptions;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.mvcc.MvccSettings;
+import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.CutGroup;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.model.MvccRequests;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import dev.flotilla.slot.Slots;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.simulation.workload.WriteChain.Write;
+
+/**
+ * Restores cuts into clusters of one to four groups. Each must have a gapless prefix of the chain,
+ * with every write that was acknowledged before the cut began and none that was sent after it
+ * ended. Its numbers must be above those of the old cluster and of every earlier restore.
+ */
+final class RestoreCheck {
+  private static final long MICROS_BETWEEN_RESTORES = 1_000_000;
+
+  /** A revision counts for its slot, so the newest writes' slots are tried. */
+  private static final int REWRITTEN_KEYS = 6;
+
+  private final World world;
+  private final Archive archive;
+  private final CommittedLogs logs;
+  private final List<Write> writes;
+  private final SplittableRandom random;
+  private final Map<Integer, ClusterState> founded = new TreeMap<>();
+  private long nowMicros;
+
+  RestoreCheck(World world, Archive archive, CommittedLogs logs, List<Write> writes) {
+    this.world = world;
+    this.archive = archive;
+    this.logs = logs;
+    this.writes = writes;
+    this.random = world.randomStream(22_003, 0);
+    // The operator's clock is behind those that faults have set ahead.
+    this.nowMicros = HostClock.wallMillisAt(world.timeline().nowNanos()) * 1_000;
+  }
+
+  /** The archive lacks the cuts that were pruned, or that no backup came before. */
+  void check(List<TakenCut> cuts) throws IOException {
+    List<Generation> generations = archive.generations();
+    List<ArchivedCut> archived = new ArrayList<>(archive.cuts(generations.getFirst()));
+    for (TakenCut taken : cuts) {
+      Workspace workspace = Workspace.inMemory(new SimulatedDisk());
+      long label = taken.cut().getLabelMillis();
+      BitSet found;
+      if (archived.remove(CutFormat.archived(taken.cut()))) {
+        world.marks().hit(Mark.CUT_RESTORED_FROM_ARCHIVE);
+        found = restore(archive.choose(new RestoreGoal.Time(label), generations), workspace);
+      } else {
+        world.marks().hit(Mark.CUT_RESTORED_FROM_LOGS);
+        found = rebuild(replay(taken.cut(), workspace), label, workspace);
+      }
+      checkPrefix(taken, found);
+    }
+    if (!archived.isEmpty()) {
+      throw new Violation("the archive has only cuts that were taken", archived.toString());
+    }
+    RestorePoint end = archive.choose(new RestoreGoal.End(), generations);
+    if (restore(end, Workspace.inMemory(new SimulatedDisk())).cardinality() != writes.size()) {
+      throw new Violation("the end of the archive has all that was archived", end.cut().toString());
+    }
+    world.marks().hit(Mark.END_RESTORED);
+  }
+
+  private BitSet restore(RestorePoint point, Workspace workspace) throws IOException {
+    try (ReplayedGroups groups =
+        ReplayedGroups.of(archive, point, workspace, ProgressMeter.silent())) {
+      return rebuild(groups.all(), point.cut().getMillis(), workspace);
+    }
+  }
+
+  private List<Replay> replay(Cut cut, Workspace workspace) throws IOException {
+    List<Replay> groups = new ArrayList<>();
+    for (CutGroup end : cut.getGroupsList()) {
+      groups.add(new Replay(workspace, end.getGroup(), end.getName(), end.getKind()));
+      groups.getLast().apply(logs.upTo(end));
+      if (end.hasStateHash()) {
+        groups.getLast().requireHash(end.getStateHash());
+      }
+    }
+    return groups;
+  }
+
+  /** Returns the numbers of the writes that the new cluster has. */
+  private BitSet rebuild(List<Replay> old, long labelMillis, Workspace workspace)
+      throws IOException {
+    int count = 1 + random.nextInt(4);
+    List<KvCopy> sharded = old.stream().filter(Replay::isKv).map(it -> new KvCopy(it.engine())).toList();
+    world.marks().hitIf(sharded.size() != count, Mark.RESTORED_INTO_OTHER_GROUPS);
+    world.marks().hitIf(sharded.stream().anyMatch(it -> !it.frozen().isEmpty()), Mark.CUT_WITH_FROZEN_SLOTS);
+    ClusterState state = founded.computeIfAbsent(count, RestoreCheck::clusterOf);
+    nowMicros += MICROS_BETWEEN_RESTORES;
+    Rebuild.Options options =
+        new Rebuild.Options(nowMicros, labelMillis, 0, false, random.nextLong() | 1);
+    RestoredCluster cluster = Rebuild.of(old, state, options, workspace, ProgressMeter.silent());
+    Map<Integer, StateMachine> machines = new TreeMap<>();
+    for (RestoredCluster.Group group : cluster.groups()) {
+      machines.put(
+          group.layout().getId(),
+          group.layout().getId() < Topology.KEYSPACE
+              ? new KvStateMachine(group.engine(), KvOptions.unassigned(), 0)
+              : new MvccStateMachine(group.engine(), MvccSettings.DEFAULT));
+    }
+    Function<Write, StateMachine> owner =
+        write ->
+            Objects.requireNonNull(
+                machines.get(
+                    write.isInKeyspace()
+                        ? Topology.KEYSPACE
+                        : state.slots().groupOf(Slots.of(write.key().toByteArray()))));
+    BitSet found = new BitSet();
+    for (Write write : writes) {
+      found.set(
+          write.number(),
+          ChainReader.has(owner.apply(write), write)
+              .orElseThrow(() -> new Violation("a restored cluster serves all slots", write.toString())));
+    }
+    checkNumbers(machines, owner);
+    return found;
+  }
+
+  private static ClusterState clusterOf(int shardedGroups) {
+    SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
+    IntStream.concat(
+            IntStream.rangeClosed(1, shardedGroups), IntStream.of(Topology.KEYSPACE, Topology.META))
+        .forEach(group -> groups.put(group, new TreeSet<>(List.of(1))));
+    Topology topology = new Topology(1, groups, 0);
+    return new Genesis(topology.layout(), topology.ring(), KvSettings.DEFAULT.toProto(), List.of())
+        .state();
+  }
+
+  private void checkPrefix(TakenCut taken, BitSet found) {
+    int prefix = found.nextClearBit(1) - 1;
+    String cut = "the cut that began at %d ns has 1 to %d".formatted(taken.beganNanos(), prefix);
+    if (found.cardinality() > prefix) {
+      throw new Violation(
+          "a cut restores to a gapless prefix", cut + ", and " + found.nextSetBit(prefix + 1));
+    }
+    if (prefix < writes.size() && writes.get(prefix).ackedNanos() < taken.beganNanos()) {
+      throw new Violation(
+          "a cut has all that was acknowledged before it", cut + ", and not " + writes.get(prefix));
+    }
+    if (prefix > 0 && writes.get(prefix - 1).sentNanos() > taken.endedNanos()) {
+      throw new Violation("a cut has nothing that was sent after it", cut);
+    }
+  }
+
+  private void checkNumbers(Map<Integer, StateMachine> machines, Function<Write, StateMachine> owner) {
+    List<Long> numbers = new ArrayList<>();
+    machines.values().forEach(machine -> numbers.add(machine.applied().index()));
+    for (Write write : writes.subList(Math.max(0, writes.size() - REWRITTEN_KEYS), writes.size())) {
+      numbers.add(rewrite(owner.apply(write), write));
+    }
+    if (Collections.min(numbers) <= logs.highestNumber()) {
+      throw new Violation(
+          "numbers after a restore are above all earlier ones",
+          numbers + " after " + logs.highestNumber());
+    }
+    numbers.forEach(logs::noteNumber);
+    long lease =
+        inKeyspace(Objects.requireNonNull(machines.get(Topology.KEYSPACE)), MvccRequests.grant(0, 60))
+            .getLease();
+    if (lease == 0 || !logs.noteLease(lease)) {
+      throw new Violation("no lease id repeats after a restore", String.valueOf(lease));
+    }
+  }
+
+  /** Returns the revision of the write. */
+  private static long rewrite(StateMachine machine, Write write) {
+    if (write.isInKeyspace()) {
+      return inKeyspace(machine, MvccRequests.txn(MvccRequests.put(write.key().toStringUtf8(), "new")))
+          .getRevision();
+    }
+    Command put = Command.newBuilder().setPut(Put.newBuilder().setKey(write.key())).build();
+    return Protobufs.parse(CommandResult.parser(), apply(machine, put.toByteArray())).getRevision();
+  }
+
+  private static dev.flotilla.proto.mvcc.v1.CommandResult inKeyspace(
+      StateMachine machine, dev.flotilla.proto.mvcc.v1.Command command) {
+    return Protobufs.parse(
+        dev.flotilla.proto.mvcc.v1.CommandResult.parser(), apply(machine, command.toByteArray()));
+  }
+
+  private static byte[] apply(StateMachine machine, byte[] command) {
+    AppliedPosition last = machine.applied();
+    CommittedEntry entry =
+        new CommittedEntry(last.index() + 1, last.term(), machine.clockMillis(), true, List.of(command));
+    return machine.apply(List.of(entry)).getFirst().getFirst();
+  }
+}

@@ -1,0 +1,170 @@
+package dev.flotilla.simulation.backup;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.service.ArchiveService;
+import dev.flotilla.backup.service.ServiceSettings;
+import dev.flotilla.backup.service.ServiceTask;
+import dev.flotilla.backup.storage.MemoryTarget;
+import dev.flotilla.backup.write.WriterSession;
+import dev.flotilla.simulation.check.CommandChecker;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.workload.WriteChain;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.LongConsumer;
+/** The real service of {@code backup run}, the chain of writes, and the checks of both. */
+public final class SimulatedBackups {
+  private static final long RESTART_NANOS = 300_000_000L;
+
+  /** Time limit for the archive to catch up, once the cluster has. */
+  private static final long CATCH_UP_NANOS = 15_000_000_000L;
+
+  private static final long POLL_NANOS = 100_000_000L;
+
+  private final World world;
+  private final WriteChain chain;
+  private final CommittedLogs logs = new CommittedLogs();
+  private final SimulatedSource source;
+  private final CheckedTarget target;
+  private final RecoveryCheck recovery;
+  private final ServiceSettings settings;
+  private final SplittableRandom random;
+  private MemoryTarget spool = new MemoryTarget();
+
+  /** Empty while the agent is down. */
+  private List<ServiceTask> tasks = List.of();
+
+  /** When each task is due; the first also when the agent starts again. */
+  private long[] dueNanos = {RESTART_NANOS};
+
+  public SimulatedBackups(World world, SimulatedControlPlane plane, MetaChecker meta) {
+    this.world = world;
+    this.chain = new WriteChain(world);
+    this.source = new SimulatedSource(world, plane, meta, new BackupNodes(world, plane, chain));
+    this.target = new CheckedTarget(world);
+    this.recovery = new RecoveryCheck(world, chain);
+    this.random = world.randomStream(22_004, 0);
+    this.settings =
+        new ServiceSettings(
+            Duration.ofMillis(1_500 + random.nextInt(3_000)),
+            Duration.ofMillis(1_500L << random.nextInt(4)),
+            Duration.ofMillis(400 + random.nextInt(400)),
+            Duration.ofSeconds(1),
+            8L << 10 << random.nextInt(8),
+            random.nextBoolean());
+  }
+
+  public WriteChain chain() {
+    return chain;
+  }
+
+  public CheckedTarget target() {
+    return target;
+  }
+
+  public RecoveryCheck recovery() {
+    return recovery;
+  }
+
+  /** Lets the checks see a group's entries too. */
+  public CommandChecker recording(int group, CommandChecker checker) {
+    return logs.recording(group, checker);
+  }
+
+  /**
+   * Runs the agent until a time. A step that has begun by then is finished.
+   *
+   * @param cluster runs the cluster alone until a time
+   */
+  public void runUntil(long untilNanos, LongConsumer cluster) {
+    while (world.violation() == null && world.timeline().nowNanos() < untilNanos) {
+      int next = 0;
+      for (int i = 1; i < dueNanos.length; i++) {
+        next = dueNanos[i] < dueNanos[next] ? i : next;
+      }
+      cluster.accept(Math.min(untilNanos, dueNanos[next]));
+      if (world.violation() == null && dueNanos[next] <= untilNanos) {
+        step(next);
+      }
+    }
+  }
+
+  private void step(int task) {
+    try {
+      if (tasks.isEmpty()) {
+        start();
+      } else {
+        long pauseNanos = tasks.get(task).step().toNanos();
+        dueNanos[task] = world.timeline().nowNanos() + Math.max(1, pauseNanos);
+      }
+    } catch (IOException e) {
+      if (!tasks.isEmpty()) {
+        throw new Violation("the backup service outlasts faults", e.toString(), e);
+      }
+      restartLater();
+    } catch (CheckedTarget.AgentKilled _) {
+      world.marks().hit(Mark.AGENT_KILLED);
+      spool = random.nextBoolean() ? spool : new MemoryTarget();
+      restartLater();
+    }
+  }
+
+  private void start() throws IOException {
+    Archive archive = new Archive(new ObjectStore(target, null), ParallelWork.SERIAL);
+    tasks =
+        new ArchiveService(
+                WriterSession.open(source, archive, "agent"),
+                spool,
+                settings,
+                world.host(1).clock(),
+                ProgressMeter.silent(),
+                line -> {
+                  world.trace().note(0, line);
+                  world.marks().hitIf(line.contains("has a gap"), Mark.GAP_IN_ARCHIVE);
+                })
+            .tasks();
+    dueNanos = new long[tasks.size()];
+  }
+
+  private void restartLater() {
+    tasks = List.of();
+    dueNanos = new long[] {world.timeline().nowNanos() + RESTART_NANOS};
+  }
+
+  /** Is called when the cluster has recovered: lets the archive catch up, and restores each cut. */
+  public void check(LongConsumer cluster) {
+    long beganNanos = world.timeline().nowNanos();
+    try {
+      while (world.violation() == null && !hasCaughtUp()) {
+        if (world.timeline().nowNanos() - beganNanos > CATCH_UP_NANOS) {
+          throw new Violation("the archive catches up in time", source.cuts().size() + " cuts");
+        }
+        runUntil(world.timeline().nowNanos() + POLL_NANOS, cluster);
+      }
+      if (world.violation() == null) {
+        new RestoreCheck(world, target.archive(), logs, chain.writes()).check(source.cuts());
+      }
+    } catch (IOException e) {
+      throw new Violation("every cut can be restored", e.toString(), e);
+    }
+  }
+
+  /** Whether the archive can restore a cut that began after the last write. */
+  private boolean hasCaughtUp() throws IOException {
+    long lastNanos = chain.writes().getLast().ackedNanos();
+    long newestMillis =
+        target.archive().generations().stream().mapToLong(Generation::newestMillis).max().orElse(0);
+    return source.cuts().stream()
+        .anyMatch(it -> it.beganNanos() > lastNanos && it.cut().getLabelMillis() == newestMillis);
+  }
+}

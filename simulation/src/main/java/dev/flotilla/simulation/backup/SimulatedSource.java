@@ -1,0 +1,376 @@
+package dev.flotilla.simulation.backup;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.control.backup.BackupRecords;
+import dev.flotilla.control.backup.VoidCutException;
+import dev.flotilla.control.source.ClusterSource;
+import dev.flotilla.control.source.SourceCheckpoint;
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.control.source.WriterLease;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.source.v1.ArchiveProgress;
+import dev.flotilla.proto.source.v1.BackupRecord;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.FileRange;
+import dev.flotilla.proto.source.v1.OpenCheckpointRequest;
+import dev.flotilla.proto.source.v1.OpenedCheckpoint;
+import dev.flotilla.proto.source.v1.ReadLogRequest;
+import dev.flotilla.proto.source.v1.RecordReply;
+import dev.flotilla.proto.source.v1.TargetRecord;
+import dev.flotilla.proto.source.v1.UpdateRecordRequest;
+import dev.flotilla.raft.BackupRefusedException;
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.raft.core.Role;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.util.LongSummaryStatistics;
+import dev.flotilla.control.source.SourceException.Reason;
+import dev.flotilla.proto.source.v1.LogPage;
+
+/**
+ * The cluster as the agent sees it, over the last balancer's links. It stands in for the gRPC
+ * adapter: it knows where the replicas are, and keeps the record of backups itself.
+ */
+final class SimulatedSource implements ClusterSource {
+  private static final long CALL_NANOS = 1_200_000_000L;
+  private static final long PATIENCE_NANOS = 800_000_000L;
+  private static final long RETRY_NANOS = 40_000_000L;
+
+  /** A log takes several pages. */
+  private static final int PAGE_BYTES = 16 << 10;
+
+  /** What a node does for a call. */
+  private interface Serve<T> {
+    CompletableFuture<T> on(Host host) throws IOException;
+  }
+
+  private interface Attempt<T> {
+    T run() throws SourceException;
+  }
+
+  private final World world;
+  private final SimulatedControlPlane plane;
+  private final MetaChecker meta;
+  private final BackupNodes nodes;
+  private final SplittableRandom random;
+  private final List<TakenCut> cuts = new ArrayList<>();
+  private BackupRecord record = BackupRecord.getDefaultInstance();
+
+  SimulatedSource(World world, SimulatedControlPlane plane, MetaChecker meta, BackupNodes nodes) {
+    this.world = world;
+    this.plane = plane;
+    this.meta = meta;
+    this.nodes = nodes;
+    this.random = world.randomStream(22_002, 0);
+  }
+
+  /** All cuts so far, oldest first. */
+  List<TakenCut> cuts() {
+    return List.copyOf(cuts);
+  }
+
+  private ClusterState state() throws SourceException {
+    return Optional.ofNullable(meta.state()).orElseThrow(() -> unavailable("meta is empty"));
+  }
+
+  @Override
+  public ClusterLayout layout() throws SourceException {
+    return ClusterLayout.newBuilder()
+        .setClusterId(World.CLUSTER)
+        .addAllGroups(state().groups().values())
+        .setLevel(ClusterLevel.newBuilder().setLevel(state().level()))
+        .build();
+  }
+
+  @Override
+  public RecordReply record() throws SourceException {
+    long millis =
+        repeat(() -> call(metaLeader(), host -> host.runtime().backup().timeOf(Topology.META)))
+            .orElseThrow(() -> unavailable("the replica of meta has moved"))
+            .millis();
+    return RecordReply.newBuilder().setRecord(record).setMetaMillis(millis).build();
+  }
+
+  @Override
+  public WriterLease acquire(String target, String name, Duration ttl) {
+    // There is one agent, so each of its lives may be the same writer.
+    UpdateRecordRequest.Builder request =
+        UpdateRecordRequest.newBuilder()
+            .setTarget(target)
+            .setName(name)
+            .setToken(1)
+            .setTtlMillis(Math.toIntExact(ttl.toMillis()));
+    BackupRecord first = update(request.setStep(UpdateRecordRequest.Step.STEP_ACQUIRE).build());
+    request.setStep(UpdateRecordRequest.Step.STEP_RENEW);
+    return new WriterLease() {
+      @Override
+      public BackupRecord record() {
+        return first;
+      }
+
+      @Override
+      public RecordReply report(ArchiveProgress progress) {
+        return RecordReply.newBuilder().setRecord(update(request.setProgress(progress).build())).build();
+      }
+
+      @Override
+      public void check() {}
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private BackupRecord update(UpdateRecordRequest request) {
+    record = BackupRecords.update(record, request, world.timeline().nowNanos() / 1_000_000, random);
+    TargetRecord target = record.getTargetsOrThrow(request.getTarget());
+    for (Host host : world.hosts()) {
+      if (host.isUp()) {
+        host.runtime()
+            .backup()
+            .keepLog(request.getTarget(), target.getProgress().getArchivedMap(), target.getKeepLogMillis());
+      }
+    }
+    return record;
+  }
+
+  @Override
+  public Cut cut() throws SourceException {
+    return repeat(() -> {
+      long beganNanos = world.timeline().nowNanos();
+      Cut cut = call(metaLeader(), nodes::cut);
+      cuts.add(new TakenCut(cut, beganNanos, world.timeline().nowNanos()));
+      world.trace().event(0, "cut", cuts.size(), cut.getLabelMillis(), 0);
+      LongSummaryStatistics clocks =
+          world.groups().stream()
+              .map(world::leader)
+              .filter(Objects::nonNull)
+              .mapToLong(leader -> leader.clock().wallMillis())
+              .summaryStatistics();
+      world
+          .marks()
+          .hitIf(
+              clocks.getMax() - clocks.getMin() > Duration.ofMinutes(59).toMillis(),
+              Mark.CUT_WITH_CLOCKS_AN_HOUR_APART);
+      return cut;
+    });
+  }
+
+  /** Any node that takes itself for the leader, a deposed one too. */
+  private Host metaLeader() throws SourceException {
+    return replicasOf(Topology.META).stream()
+        .filter(host -> leads(host, Topology.META))
+        .findFirst()
+        .orElseThrow(() -> unavailable("meta has no leader"));
+  }
+
+  private static boolean leads(Host host, int group) {
+    CoreStatus status = host.status(group);
+    return status != null && status.role() == Role.LEADER;
+  }
+
+  /** The open replicas, in a random order. */
+  private List<Host> replicasOf(int group) throws SourceException {
+    if (meta.isRemoved(group)) {
+      throw new SourceException(Reason.NO_SUCH_GROUP, "g" + group + " is removed");
+    }
+    List<Host> hosts = new ArrayList<>();
+    world.hostsOf(group).stream()
+        .map(world::host)
+        .filter(host -> host.status(group) != null)
+        .forEach(host -> hosts.add(random.nextInt(hosts.size() + 1), host));
+    if (hosts.isEmpty()) {
+      throw unavailable("g" + group + " is down");
+    }
+    return hosts;
+  }
+
+  @Override
+  public LogPage readLog(int group, long fromIndex, int maxBytes) throws SourceException {
+    ReadLogRequest request =
+        ReadLogRequest.newBuilder()
+            .setGroup(group)
+            .setFromIndex(fromIndex)
+            .setMaxBytes(Math.min(maxBytes, PAGE_BYTES))
+            .build();
+    return repeat(() -> {
+      List<Host> replicas = replicasOf(group);
+      replicas.sort(Comparator.comparing(host -> !leads(host, group)));
+      SourceException failure = unavailable("no replica answers");
+      for (Host replica : replicas) {
+        boolean compacted = failure.reason() == Reason.COMPACTED;
+        try {
+          LogPage page = call(replica, host -> host.runtime().backup().readLog(request));
+          if (!compacted || page.getEntriesCount() > 0) {
+            return page;
+          }
+        } catch (SourceException e) {
+          failure = compacted ? failure : e;
+        }
+      }
+      throw failure;
+    });
+  }
+
+  @Override
+  public SourceCheckpoint checkpoint(int group, int preferredNode) throws SourceException {
+    long minIndex =
+        replicasOf(group).stream()
+            .mapToLong(host -> Objects.requireNonNull(host.status(group)).commitIndex())
+            .max()
+            .orElse(0);
+    OpenCheckpointRequest request =
+        OpenCheckpointRequest.newBuilder().setGroup(group).setMinIndex(minIndex).build();
+    return repeat(() -> {
+      Host replica = replicasOf(group).getFirst();
+      return new Checkpoint(replica, call(replica, host -> nodes.of(host).checkpoints().open(request)));
+    });
+  }
+
+  private final class Checkpoint implements SourceCheckpoint {
+    private final Host node;
+    private final OpenedCheckpoint description;
+
+    Checkpoint(Host node, OpenedCheckpoint description) {
+      this.node = node;
+      this.description = description;
+    }
+
+    @Override
+    public OpenedCheckpoint description() {
+      return description;
+    }
+
+    private FileRange range(Part part) {
+      return FileRange.newBuilder()
+          .setCheckpoint(description.getId())
+          .setName(part.file())
+          .setOffset(part.offset())
+          .setLength(part.length())
+          .build();
+    }
+
+    @Override
+    public ByteString sha256(Part part) throws SourceException {
+      return fetch(host -> completedFuture(nodes.of(host).checkpoints().sha256(range(part))));
+    }
+
+    @Override
+    public InputStream read(Part part) {
+      return new InputStream() {
+        private @Nullable InputStream content;
+
+        @Override
+        public int read() throws IOException {
+          if (content == null) {
+            content =
+                fetch(host -> completedFuture(nodes.of(host).checkpoints().read(range(part))))
+                    .newInput();
+          }
+          return content.read();
+        }
+      };
+    }
+
+    private ByteString fetch(Serve<ByteString> serve) throws SourceException {
+      return repeat(() -> call(node, serve));
+    }
+
+    @Override
+    public void close() {
+      if (node.isUp()) {
+        node.withoutDiskFaults(() -> nodes.of(node).checkpoints().close(description.getId()));
+      }
+    }
+  }
+
+  private <T> T repeat(Attempt<T> attempt) throws SourceException {
+    long deadlineNanos = world.timeline().nowNanos() + PATIENCE_NANOS;
+    while (true) {
+      try {
+        return attempt.run();
+      } catch (SourceException e) {
+        if (e.reason() != Reason.UNAVAILABLE || world.timeline().nowNanos() > deadlineNanos) {
+          throw e;
+        }
+        await(new CompletableFuture<>(), RETRY_NANOS);
+      }
+    }
+  }
+
+  private <T> T call(Host host, Serve<T> serve) throws SourceException {
+    CompletableFuture<Optional<CompletableFuture<T>>> answer =
+        plane
+            .calls(world.balancers().getLast().process())
+            .call(host.id(), (_, reply) -> host.withoutDiskFaults(() -> serve(host, serve, reply)));
+    await(answer, CALL_NANOS);
+    CompletableFuture<T> served =
+        answer.getNow(Optional.empty()).orElseThrow(() -> unavailable("no answer from n" + host.id()));
+    if (served.isCompletedExceptionally()) {
+      throw translate(served.exceptionNow());
+    }
+    return served.resultNow();
+  }
+
+  private static <T> void serve(Host host, Serve<T> serve, Consumer<CompletableFuture<T>> reply) {
+    try {
+      CompletableFuture<T> served = serve.on(host);
+      var _ = served.whenComplete((_, _) -> reply.accept(served));
+    } catch (IOException | BackupRefusedException e) {
+      reply.accept(CompletableFuture.failedFuture(e));
+    }
+  }
+
+  private SourceException translate(Throwable failure) {
+    world.marks().hitIf(failure instanceof VoidCutException, Mark.CUT_VOID);
+    Reason reason =
+        failure instanceof BackupRefusedException refused
+            ? switch (refused.reason()) {
+              case UNAVAILABLE -> Reason.UNAVAILABLE;
+              case INVALID -> Reason.REFUSED;
+              case COMPACTED -> Reason.COMPACTED;
+              case RELEASED -> Reason.CHECKPOINT_LOST;
+            }
+            : Reason.UNAVAILABLE;
+    return new SourceException(reason, failure.toString());
+  }
+
+  /** Lets the cluster run meanwhile. A violation ends the agent. */
+  private void await(CompletableFuture<?> answer, long nanos) {
+    long untilNanos = world.timeline().nowNanos() + nanos;
+    do {
+      Violation found = world.violation();
+      if (found != null) {
+        throw found;
+      }
+    } while (!answer.isDone() && world.timeline().step(untilNanos));
+  }
+
+  private static SourceException unavailable(String why) {
+    return new SourceException(Reason.UNAVAILABLE, why);
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,69 @@
+package dev.flotilla.simulation.faults;
+
+import dev.flotilla.simulation.backup.SimulatedBackups;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.World;
+import java.util.SortedSet;
+/** Injects the faults of a cluster that is backed up. */
+record BackupFaults(World world, SimulatedBackups backups) {
+  private static final long HOUR_MILLIS = 3_600_000L;
+
+  void inject(Fault fault, Host host, Nemesis nemesis) {
+    switch (fault.kind()) {
+      case CLOCKS_AHEAD -> {
+        SortedSet<Integer> nodes = world.hostsOf(fault.group());
+        nodes.stream()
+            .limit(nodes.size() / 2 + 1)
+            .forEach(node -> advance(world.host(node).clock(), fault.amount() * HOUR_MILLIS));
+      }
+      case TARGET_DOWN -> {
+        backups.target().setDown(true);
+        nemesis.later(fault, () -> backups.target().setDown(false));
+      }
+      case AGENT_KILLED -> backups.target().killAgentAfter(fault.amount());
+      case MAJORITY_LOST ->
+          backups
+              .recovery()
+              .atNextWrite(lost ->
+                  nemesis
+                      .unlessStopped(() -> {
+                        lost.forEach(Host::kill);
+                        nemesis.later(fault, () -> lost.forEach(Host::start));
+                      })
+                      .run());
+      case LEADER_DESERTED -> desert(fault, host.id(), nemesis);
+      default -> throw new IllegalArgumentException(fault + " needs no backups");
+    }
+  }
+
+  private static void advance(HostClock clock, long offsetMillis) {
+    clock.jumpWall(Math.max(0, offsetMillis - clock.wallOffsetMillis()));
+  }
+
+  private void desert(Fault fault, int leader, Nemesis nemesis) {
+    for (int follower : world.hostsOf(fault.group())) {
+      if (follower != leader) {
+        world.breakConnection(leader, follower);
+        nemesis.cutFor(fault, follower, leader);
+        // The notice of the broken connection must still pass.
+        world
+            .timeline()
+            .after(
+                World.NOTICE_NANOS + 1,
+                nemesis.unlessStopped(() -> {
+                  nemesis.cutFor(fault, leader, follower);
+                }));
+      }
+    }
+  }
+
+  /** A group's time never goes back, and slots move only between equal times. So all clocks follow. */
+  void heal() {
+    backups.target().setDown(false);
+    backups.target().killAgentAfter(0);
+    long latest =
+        world.hosts().stream().mapToLong(host -> host.clock().wallOffsetMillis()).max().orElse(0);
+    world.hosts().forEach(host -> advance(host.clock(), latest));
+  }
+}

@@ -1,0 +1,164 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import dev.flotilla.simulation.faults.Fault.Kind;
+
+/**
+ * Short runs with chosen faults. Each brings the planner up against some of its brakes, or the
+ * backup service into a race.
+ */
+public final class ScriptedRuns {
+  /** The first elections are over by then, and no node has run long enough to be given anything. */
+  private static final int START = 1_500;
+
+  private ScriptedRuns() {}
+
+  /** Three nodes join three, which have more replicas than one round of moves evens out. */
+  public static Scenario growth(long seed) {
+    Fault join = fault(Kind.JOIN, 2_000, 0, 0, 0);
+    return PlacementScenarios.of(
+        seed, cluster(6, 3, 0, "123", "123", "123", "123", "123"), List.of(join, join, join), 2_100);
+  }
+
+  /** The only free node has a full disk at first, and then a limit of one replica. */
+  public static Scenario fullTarget(long seed) {
+    return PlacementScenarios.of(
+        seed,
+        cluster(4, 4, 0, "123", "123", "123", "123"),
+        List.of(
+            fault(Kind.CROWDED_DISK, 0, 2_700, 4, 90),
+            fault(Kind.REPLICA_LIMIT, START, 9_000, 0, 1)),
+        4_800);
+  }
+
+  /** An operator keeps moving all leaders to one node, and then pauses placement. */
+  public static Scenario leadersMovedBack(long seed) {
+    List<Fault> faults = new ArrayList<>();
+    for (int at = START; at < 3_500; at += 600) {
+      for (int group : List.of(1, 2, Topology.META)) {
+        faults.add(new Fault(Kind.TRANSFER, at, 500, 0, group, 1));
+      }
+    }
+    faults.add(fault(Kind.PLACEMENT_PAUSED, 3_600, 9_000, 0, 0));
+    return PlacementScenarios.of(seed, cluster(3, 3, 0, "123", "123", "123"), faults, 6_500);
+  }
+
+  /** One node restarts, another is in maintenance for long, and a new one wants its share. */
+  public static Scenario maintenance(long seed) {
+    return PlacementScenarios.of(
+        seed,
+        cluster(6, 5, 0, "345", "124", "125"),
+        List.of(
+            fault(Kind.KILL, START, 1_500, 5, 0),
+            fault(Kind.MAINTENANCE, 3_200, 9_000, 4, 1),
+            fault(Kind.JOIN, 3_500, 0, 0, 0)),
+        7_000);
+  }
+
+  /** A node's reports come too late, and then the driver stalls. */
+  public static Scenario lateReports(long seed) {
+    return PlacementScenarios.of(
+        seed,
+        cluster(5, 5, 0, "123", "145"),
+        List.of(
+            fault(Kind.LATE_REPORTS, START, 3_500, 5, 1_500),
+            fault(Kind.STALLED_DRIVER, 5_200, 2_500, 0, 0)),
+        8_200);
+  }
+
+  /** Half of the nodes are down, but every group has its majority. */
+  public static Scenario manyDown(long seed) {
+    return PlacementScenarios.of(
+        seed,
+        cluster(6, 6, 0, "123", "124", "235", "136"),
+        IntStream.of(4, 5, 6).mapToObj(node -> fault(Kind.KILL, START, 9_000, node, 0)).toList(),
+        5_000);
+  }
+
+  /** A drain is stuck on a dead target when another voter of its group is declared dead. */
+  public static Scenario stuckMove(long seed) {
+    return PlacementScenarios.of(
+        seed,
+        cluster(7, 7, 0, "123", "456"),
+        List.of(
+            fault(Kind.KILL, START, 9_000, 4, 0),
+            fault(Kind.KILL, 3_800, 9_000, 7, 0),
+            fault(Kind.DRAIN_NODE, 3_820, 0, 5, 0)),
+        7_500);
+  }
+
+  /** All disks are slow. Then two voters of one group are sick, and nobody else. */
+  public static Scenario sickness(long seed) {
+    return PlacementScenarios.of(
+        seed,
+        cluster(5, 5, 0, "123", "145", "245"),
+        List.of(
+            fault(Kind.ALL_DISKS_SLOW, START, 4_500, 0, 130),
+            fault(Kind.STUTTER, 6_000, 4_000, 4, 0),
+            fault(Kind.STUTTER, 6_000, 4_000, 5, 0)),
+        10_000);
+  }
+
+  /** The groups' bytes are uneven while a node is down. */
+  public static Scenario unevenBytes(long seed) {
+    return PlacementScenarios.of(
+        seed,
+        cluster(3, 3, 0, "123", "123", "123", "123"),
+        List.of(
+            fault(Kind.BALANCE_BYTES, START, 9_000, 0, 0), fault(Kind.KILL, 2_000, 4_000, 3, 0)),
+        7_000);
+  }
+
+  /** Cuts without a fault, apart from a group that loses its majority for a moment. */
+  public static Scenario cuts(long seed) {
+    return BackupScenarios.of(
+        seed,
+        withKeyspace(cluster(5, 5, 0, "123", "234", "345"), "145"),
+        List.of(fault(Kind.MAJORITY_LOST, START, 50, 0, 0)),
+        6_000);
+  }
+
+  /** Leaders that have lost their followers still answer the leader of {@code meta}. */
+  public static Scenario desertedLeaders(long seed) {
+    return BackupScenarios.of(
+        seed,
+        withKeyspace(cluster(6, 6, 0, "123", "456"), "123"),
+        IntStream.of(START, 2_700, 3_900)
+            .mapToObj(at -> new Fault(Kind.LEADER_DESERTED, at, 900, 0, 1, 0))
+            .toList(),
+        5_000);
+  }
+
+  public static Fault fault(Kind kind, int atMillis, int forMillis, int node, int amount) {
+    return new Fault(kind, atMillis, forMillis, node, 1, amount);
+  }
+
+  /**
+   * @param voters one digit per node: those of {@code meta}, then those of g1, g2 and so on
+   */
+  public static Topology cluster(int nodes, int firstNodes, int zones, String... voters) {
+    SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
+    for (int i = 0; i < voters.length; i++) {
+      groups.put(i == 0 ? Topology.META : i, nodes(voters[i]));
+    }
+    return new Topology(nodes, groups, 1, zones, firstNodes);
+  }
+
+  public static Topology withKeyspace(Topology cluster, String voters) {
+    SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>(cluster.groups());
+    groups.put(Topology.KEYSPACE, nodes(voters));
+    return new Topology(cluster.nodes(), groups, cluster.balancers());
+  }
+
+  private static SortedSet<Integer> nodes(String digits) {
+    return new TreeSet<>(digits.chars().mapToObj(digit -> digit - '0').toList());
+  }
+}
