@@ -6,7 +6,8 @@
  * <p>{@link dev.flotilla.simulation.Simulation} executes one run of a {@code Scenario}, which
  * contains everything that is drawn from the seed before the run. The package {@code world}
  * simulates the environment, {@code faults} injects faults, {@code workload} simulates clients, and
- * {@code check} checks invariants after every event.
+ * {@code check} checks invariants after every event. The packages {@code control} and {@code
+ * backup} run the control plane and the backup service.
  */
 @NullMarked
 package dev.flotilla.simulation;

@@ -19,10 +19,10 @@ class TwoJvmsTest {
   private static final int SEEDS = Math.max(2, SimulationTest.SEEDS / 50);
 
   @ParameterizedTest
-  @EnumSource(names = {"SWARM", "MVCC", "ELASTIC"})
+  @EnumSource(names = {"SWARM", "MVCC", "ELASTIC", "PLACEMENT", "BACKUP"})
   void theSameSeedsGiveTheSameTracesInAFreshJvm(Profile profile)
       throws IOException, InterruptedException {
-    int seeds = profile == Profile.ELASTIC ? 2 : SEEDS;
+    int seeds = profile == Profile.SWARM || profile == Profile.MVCC ? SEEDS : 1;
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

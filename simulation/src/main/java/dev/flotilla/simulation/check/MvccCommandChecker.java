@@ -78,7 +78,7 @@ public final class MvccCommandChecker implements CommandChecker {
 
   private void compare(long index, Command command, CommandResult result) {
     long revision = model.revision();
-    CommandResult expected = model.execute(command);
+    CommandResult expected = model.execute(withLeaseId(command, result));
     marks.hitIf(model.revision() > revision && command.hasTxn(), Mark.TRANSACTION_WROTE);
     marks.hitIf(
         expected.getStatus() != Status.STATUS_OK && command.hasTxn(), Mark.TRANSACTION_REFUSED);
@@ -90,6 +90,15 @@ public final class MvccCommandChecker implements CommandChecker {
           "g%d at %d: {%s} gave {%s}, not {%s}"
               .formatted(group, index, oneLine(command), oneLine(result), oneLine(expected)));
     }
+  }
+
+  /** The model takes the id that the store has chosen, and refuses it if it is in use. */
+  private static Command withLeaseId(Command command, CommandResult result) {
+    return command.hasGrantLease() && command.getGrantLease().getId() == 0
+        ? command.toBuilder()
+            .setGrantLease(command.getGrantLease().toBuilder().setId(result.getLease()))
+            .build()
+        : command;
   }
 
   @Override

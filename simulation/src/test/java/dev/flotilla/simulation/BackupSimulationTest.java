@@ -1,0 +1,58 @@
+package dev.flotilla.simulation;
+
+import ch.qos.logback.classic.Level;
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Topology;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+import static dev.flotilla.simulation.ScriptedRuns.cluster;
+import static dev.flotilla.simulation.ScriptedRuns.fault;
+import static dev.flotilla.simulation.ScriptedRuns.withKeyspace;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.faults.Fault.Kind;
+
+/** Clusters that are backed up. Every cut must restore to a gapless prefix of a chain of writes. */
+class BackupSimulationTest {
+  private static final int SEEDS = SimulationTest.SEEDS / 50;
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  @Tag("slow")
+  @Test
+  void everyCutRestoresOverManySeeds() {
+    assertThat(SimulationTest.run(Profile.BACKUP, Math.max(1, SEEDS)).hits())
+        .containsKeys(Mark.CUT_RESTORED_FROM_ARCHIVE, Mark.MOVE_COMMITTED);
+  }
+
+  /** Only the nodes of {@code meta} and the keyspace are ahead, so slots can move meanwhile. */
+  @Test
+  void everyCutRestoresWhileSlotsMoveAndClocksAreAnHourApart() {
+    List<Fault> faults =
+        List.of(
+            new Fault(Kind.CLOCKS_AHEAD, 100, 0, 0, Topology.META, 1),
+            fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 2),
+            fault(Kind.STEP_TROUBLE, 2_000, 2_000, 0, 20),
+            fault(Kind.MAJORITY_LOST, 4_000, 100, 0, 0),
+            fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2));
+    Topology cluster = withKeyspace(cluster(5, 5, 0, "123", "345", "345"), "124");
+    RunResult result = Simulation.run(BackupScenarios.of(1, cluster, faults, 6_000));
+    assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.BACKUP)).isTrue();
+    assertThat(result.marks().hits())
+        .containsKeys(
+            Mark.CUT_WITH_CLOCKS_AN_HOUR_APART,
+            Mark.CUT_RESTORED_FROM_ARCHIVE,
+            Mark.MOVE_COMMITTED,
+            Mark.AGENT_KILLED,
+            Mark.SURVIVOR_RECOVERED);
+  }
+}

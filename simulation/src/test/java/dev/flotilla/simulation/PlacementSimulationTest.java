@@ -1,0 +1,86 @@
+package dev.flotilla.simulation;
+
+import ch.qos.logback.classic.Level;
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.Topology;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.slf4j.LoggerFactory;
+import static dev.flotilla.simulation.ScriptedRuns.cluster;
+import static dev.flotilla.simulation.ScriptedRuns.fault;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.faults.Fault.Kind;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Clusters that look after themselves. Every run must end at a fixed point of the planner. */
+class PlacementSimulationTest {
+  private static final int SEEDS = SimulationTest.SEEDS / 30;
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  @Tag("slow")
+  @Test
+  void theBrakesHoldOverManySeeds() {
+    assertThat(SimulationTest.run(Profile.PLACEMENT, SEEDS).hits())
+        .containsKeys(Mark.NODE_SUSPECT, Mark.VOTER_SPREAD, Mark.STEP_WAITED);
+  }
+
+  @Test
+  void aZoneDiesAndNewNodesTakeItsPlace() {
+    Fault join = fault(Kind.JOIN, 6_000, 0, 0, 0);
+    Marks marks =
+        run(
+            cluster(9, 6, 3, "123", "456", "126", "345"),
+            fault(Kind.ZONE_DEATH, 1_500, 0, 1, 0),
+            join,
+            join,
+            join);
+    assertThat(marks.hits())
+        .containsEntry(Mark.NODE_DECLARED_DEAD, 2L)
+        .containsEntry(Mark.VOTER_REPAIRED, 4L)
+        .containsKeys(Mark.ZONE_GONE, Mark.VOTER_SPREAD, Mark.REPLICA_BALANCED);
+  }
+
+  @Tag("slow")
+  @Test
+  void threeNodesJoinAndAllEndWithinOneOfEven() {
+    Fault join = fault(Kind.JOIN, 1_500, 0, 0, 0);
+    Marks marks = run(cluster(6, 3, 3, "123", "123", "123", "123"), join, join, join);
+    assertThat(marks.hits())
+        .containsEntry(Mark.REPLICA_BALANCED, 6L)
+        .containsKey(Mark.ENDED_WITHIN_ONE_OF_EVEN);
+  }
+
+  /** The victim leads {@code meta}, so the driver must find its own node sick. */
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({
+    "STUTTER, 0, DEGRADED_FOR_PAUSES",
+    "PACKET_LOSS, 10, DEGRADED_FOR_PACKET_LOSS",
+    "NO_BALANCER, 0, DEGRADED_WITHOUT_BALANCERS"
+  })
+  void leadershipLeavesASickNode(Kind sickness, int amount, Mark cause) {
+    Marks marks =
+        run(cluster(3, 3, 0, "123", "123"), new Fault(sickness, 2_000, 9_000, 0, Topology.META, amount));
+    assertThat(marks.hits())
+        .containsKeys(cause, Mark.LEADER_EVACUATED)
+        .doesNotContainKey(Mark.NODE_DECLARED_DEAD);
+  }
+
+  private static Marks run(Topology cluster, Fault... faults) {
+    RunResult result = Simulation.run(PlacementScenarios.of(1, cluster, List.of(faults), 7_000));
+    assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.PLACEMENT)).isTrue();
+    return result.marks();
+  }
+}
