@@ -1,5 +1,6 @@
 package dev.flotilla.simulation;
 
+import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.FaultPlanner;
 import dev.flotilla.simulation.workload.WorkloadPlan;
@@ -36,6 +37,11 @@ public final class BackupScenarios {
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
             .drawWithChanges(profile.faults);
+    for (Step step : Step.values()) {
+      if (random.nextInt(3) == 0) {
+        faults.addFirst(new Fault(Fault.Kind.CUT_AT_STEP, Scenarios.FIRST_FAULT_MILLIS, 0, 0, 0, step.ordinal()));
+      }
+    }
     Scenario calm = of(seed, topology, faults, chaosMillis);
     return random.nextBoolean() ? calm : calm.withLinks(Scenarios.links(random.split(), profile));
   }

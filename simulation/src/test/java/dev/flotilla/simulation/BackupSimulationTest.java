@@ -1,5 +1,7 @@
 package dev.flotilla.simulation;
 
+import dev.flotilla.simulation.control.Step;
+import java.util.ArrayList;
 import ch.qos.logback.classic.Level;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.world.Mark;
@@ -37,13 +39,15 @@ class BackupSimulationTest {
   /** Only the nodes of {@code meta} and the keyspace are ahead, so slots can move meanwhile. */
   @Test
   void everyCutRestoresWhileSlotsMoveAndClocksAreAnHourApart() {
-    List<Fault> faults =
-        List.of(
+    List<Fault> faults = new ArrayList<>(List.of(
             new Fault(Kind.CLOCKS_AHEAD, 100, 0, 0, Topology.META, 1),
             fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 2),
-            fault(Kind.STEP_TROUBLE, 2_000, 2_000, 0, 20),
+            
             fault(Kind.MAJORITY_LOST, 4_000, 100, 0, 0),
-            fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2));
+            fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2)));
+    for (Step step : List.of(Step.IMPORT, Step.DECIDE, Step.ACTIVATE, Step.RELEASE, Step.TRIM)) {
+      faults.add(fault(Kind.CUT_AT_STEP, 2_000, 0, 0, step.ordinal()));
+    }
     Topology cluster = withKeyspace(cluster(5, 5, 0, "123", "345", "345"), "124");
     RunResult result = Simulation.run(BackupScenarios.of(1, cluster, faults, 6_000));
     assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.BACKUP)).isTrue();
@@ -51,7 +55,7 @@ class BackupSimulationTest {
         .containsKeys(
             Mark.CUT_WITH_CLOCKS_AN_HOUR_APART,
             Mark.CUT_RESTORED_FROM_ARCHIVE,
-            Mark.MOVE_COMMITTED,
+            Mark.CUT_WITH_FROZEN_SLOTS, Mark.MOVE_COMMITTED,
             Mark.AGENT_KILLED,
             Mark.SURVIVOR_RECOVERED);
   }

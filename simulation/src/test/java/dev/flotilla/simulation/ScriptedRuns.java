@@ -113,8 +113,7 @@ public final class ScriptedRuns {
         seed,
         cluster(3, 3, 0, "123", "123", "123", "123"),
         List.of(
-            fault(Kind.BALANCE_BYTES, START, 9_000, 0, 0), fault(Kind.KILL, 2_000, 4_000, 3, 0)),
-        7_000);
+            fault(Kind.BALANCE_BYTES, START, 9_000, 0, 0), fault(Kind.KILL, 2_000, 5_500, 3, 0)), 8_300);
   }
 
   /** Cuts without a fault, apart from a group that loses its majority for a moment. */

@@ -27,8 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 /** The real parts that a node has for backups, wired as the server wires them. */
 final class BackupNodes {
-  /** After a hold, the chain writes as fast as it can for this long. */
-  private static final long HURRY_NANOS = 12_000_000L;
+  
 
   /** Of one node process. */
   record Parts(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
@@ -47,7 +46,7 @@ final class BackupNodes {
     this.plane = plane;
     this.chain = chain;
     this.random = world.randomStream(22_001, 0);
-    this.maxSkewNanos = 4_000_000L << random.nextInt(3);
+    this.maxSkewNanos = 4_000_000L * (2 + random.nextInt(3));
     world.onStart(host -> host.withoutDiskFaults(() -> started(host)));
   }
 
@@ -97,7 +96,7 @@ final class BackupNodes {
     public CompletableFuture<Optional<HoldReply>> hold(
         int node, String address, HoldRequest request) {
       if (request.getLimitMillis() > 0) {
-        chain.hurry(HURRY_NANOS);
+        chain.hurry(maxSkewNanos * 3 / 2);
       }
       return call(node, backup -> backup.hold(request));
     }

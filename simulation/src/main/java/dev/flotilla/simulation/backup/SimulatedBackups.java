@@ -76,6 +76,11 @@ public final class SimulatedBackups {
     return recovery;
   }
 
+  /** Makes the first task due, which takes a cut and collects the log. */
+  public void cutSoon() {
+    dueNanos[0] = 0;
+  }
+
   /** Lets the checks see a group's entries too. */
   public CommandChecker recording(int group, CommandChecker checker) {
     return logs.recording(group, checker);

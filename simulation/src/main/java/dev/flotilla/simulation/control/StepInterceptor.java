@@ -49,10 +49,13 @@ public final class StepInterceptor {
 
   private record Trigger(Step step, boolean answered, Consumer<Move> action) {}
 
+  private record Delay(Step step, long nanos, Runnable meanwhile) {}
+
   private final World world;
   private final MetaChecker meta;
   private final SplittableRandom random;
   private final List<Trigger> triggers = new ArrayList<>();
+  private final List<Delay> delays = new ArrayList<>();
   private int troublePercent;
   private boolean healed;
 
@@ -71,6 +74,11 @@ public final class StepInterceptor {
     triggers.add(new Trigger(step, answered, action));
   }
 
+  /** Holds the next such step of any move back, and starts an action meanwhile. */
+  public void delayNext(Step step, long nanos, Runnable meanwhile) {
+    delays.add(new Delay(step, nanos, meanwhile));
+  }
+
   /** Sets the share of the steps that are disturbed. */
   public void setTroublePercent(int percent) {
     troublePercent = percent;
@@ -81,6 +89,7 @@ public final class StepInterceptor {
     healed = true;
     troublePercent = 0;
     triggers.clear();
+    delays.clear();
   }
 
   GroupCalls wrap(GroupCalls calls, RouterProcess process) {
@@ -148,6 +157,14 @@ public final class StepInterceptor {
                   fire(step, true, move);
                   return answer;
                 });
+    Delay delay = delays.stream().filter(it -> it.step() == step).findFirst().orElse(null);
+    if (delay != null) {
+      delays.remove(delay);
+      delay.meanwhile().run();
+      CompletableFuture<Boolean> later = new CompletableFuture<>();
+      process.after(delay.nanos(), () -> later.complete(true));
+      return later.thenCompose(_ -> watched.get());
+    }
     if (random.nextInt(100) >= troublePercent) {
       return watched.get();
     }

@@ -1,13 +1,18 @@
 package dev.flotilla.simulation.faults;
 
+import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.StepInterceptor;
 import dev.flotilla.simulation.backup.SimulatedBackups;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.World;
 import java.util.SortedSet;
 /** Injects the faults of a cluster that is backed up. */
-record BackupFaults(World world, SimulatedBackups backups) {
+record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups) {
   private static final long HOUR_MILLIS = 3_600_000L;
+
+  /** Enough for a cut, and less than the limit of a freeze. */
+  private static final long CUT_NANOS = 180_000_000L;
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
     switch (fault.kind()) {
@@ -17,7 +22,8 @@ record BackupFaults(World world, SimulatedBackups backups) {
             .limit(nodes.size() / 2 + 1)
             .forEach(node -> advance(world.host(node).clock(), fault.amount() * HOUR_MILLIS));
       }
-      case TARGET_DOWN -> {
+      case CUT_AT_STEP -> steps.delayNext(Step.values()[fault.amount()], CUT_NANOS, backups::cutSoon);
+ case TARGET_DOWN -> {
         backups.target().setDown(true);
         nemesis.later(fault, () -> backups.target().setDown(false));
       }
@@ -51,9 +57,7 @@ record BackupFaults(World world, SimulatedBackups backups) {
             .timeline()
             .after(
                 World.NOTICE_NANOS + 1,
-                nemesis.unlessStopped(() -> {
-                  nemesis.cutFor(fault, leader, follower);
-                }));
+                nemesis.unlessStopped(() -> nemesis.cutFor(fault, leader, follower)));
       }
     }
   }

@@ -36,7 +36,7 @@ public final class ControlFaults {
    * @param backups null when the cluster is not backed up
    */
   public ControlFaults(World world, SimulatedControlPlane plane, Saturation saturation, @Nullable SimulatedBackups backups) {
-    this.backups = backups == null ? null : new BackupFaults(world, backups);
+    this.backups = backups == null ? null : new BackupFaults(world, plane.steps(), backups);
     this.world = world;
     this.plane = plane;
     this.saturation = saturation;

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.faults;
 
+import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
@@ -141,7 +142,8 @@ public record FaultPlanner(
           case REPLICA_LIMIT -> 1 + random.nextInt(4);
           case DEATH, ZONE_DEATH, JOIN, STUTTER, NO_BALANCER, STALLED_DRIVER -> 0;
           case PLACEMENT_PAUSED, BALANCE_BYTES, TARGET_DOWN, MAJORITY_LOST, LEADER_DESERTED -> 0;
-          case CLOCKS_AHEAD -> 1 + random.nextInt(2);
+          case CUT_AT_STEP -> random.nextInt(Step.values().length);
+ case CLOCKS_AHEAD -> 1 + random.nextInt(2);
           case AGENT_KILLED -> 1 + random.nextInt(12);
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->

@@ -137,10 +137,11 @@ public final class WriteChain {
       return;
     }
     long nowNanos = world.timeline().nowNanos();
-    writes.set(write.number - 1, new Write(write.number, write.sentNanos, nowNanos));
+    Write acked = new Write(write.number, write.sentNanos, nowNanos);
+ writes.set(write.number - 1, acked);
     busy = false;
     // No process may end inside one of its own callbacks.
-    world.timeline().after(0, () -> onAcked.accept(write, group));
+    world.timeline().after(0, () -> onAcked.accept(acked, group));
     world.afterMillis(
         nowNanos < hurryUntilNanos ? 0 : random.nextInt(2 * MEAN_PAUSE_MILLIS),
         () -> {
