@@ -12,12 +12,14 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+
 /** Generates scenarios of clusters that are backed up while their slots move. */
 public final class BackupScenarios {
   private static final int REPLICAS = 3;
 
   /** The chain of writes does most of the work. */
-  private static final WorkloadPlan WORKLOAD = new WorkloadPlan(2, 400, 16, 150, 20, 20, 30, 0, 20, 8);
+  private static final WorkloadPlan WORKLOAD =
+      new WorkloadPlan(2, 400, 16, 150, 20, 20, 30, 0, 20, 8);
 
   private BackupScenarios() {}
 
@@ -39,7 +41,9 @@ public final class BackupScenarios {
             .drawWithChanges(profile.faults);
     for (Step step : Step.values()) {
       if (random.nextInt(3) == 0) {
-        faults.addFirst(new Fault(Fault.Kind.CUT_AT_STEP, Scenarios.FIRST_FAULT_MILLIS, 0, 0, 0, step.ordinal()));
+        faults.addFirst(
+            new Fault(
+                Fault.Kind.CUT_AT_STEP, Scenarios.FIRST_FAULT_MILLIS, 0, 0, 0, step.ordinal()));
       }
     }
     Scenario calm = of(seed, topology, faults, chaosMillis);

@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+
 /** Generates scenarios of clusters that look after themselves. */
 public final class PlacementScenarios {
   private static final int REPLICAS = 3;

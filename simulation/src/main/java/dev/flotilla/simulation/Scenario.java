@@ -1,12 +1,12 @@
 package dev.flotilla.simulation;
 
-import java.util.EnumSet;
-import java.util.Set;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.LinkConditions;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Everything that is decided before a run begins. Equal scenarios give equal runs. A scenario with
@@ -25,7 +25,7 @@ public record Scenario(
     WorkloadPlan workload,
     List<Fault> faults,
     int chaosMillis,
- Set<Service> services) {
+    Set<Service> services) {
 
   /** The state machines that a group may have. */
   public enum Store {
@@ -39,14 +39,22 @@ public record Scenario(
   public enum Service {
     /** Health and the planner. */
     PLANNER,
- /** The service of {@code backup run}, and a chain of writes. */
- BACKUPS }
+    /** The service of {@code backup run}, and a chain of writes. */
+    BACKUPS
+  }
 
   public Scenario {
     faults = List.copyOf(faults);
   }
 
-  public Scenario(long seed, Store store, ClusterPlan cluster, LinkConditions links, WorkloadPlan workload, List<Fault> faults, int chaosMillis) {
+  public Scenario(
+      long seed,
+      Store store,
+      ClusterPlan cluster,
+      LinkConditions links,
+      WorkloadPlan workload,
+      List<Fault> faults,
+      int chaosMillis) {
     this(seed, store, cluster, links, workload, faults, chaosMillis, EnumSet.noneOf(Service.class));
   }
 

@@ -1,6 +1,5 @@
 package dev.flotilla.simulation;
 
-import java.util.stream.Stream;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;
@@ -19,6 +18,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Generates random scenarios. Limits are tiny, so that rare production events (a full segment, a
@@ -188,7 +188,13 @@ public final class Scenarios {
 
     private static Set<Fault.Kind> backupFaults() {
       Set<Fault.Kind> kinds =
-          kinds(Fault.Kind.KILL, Fault.Kind.KILL_AT_STEP, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP, Fault.Kind.ADD_EMPTY_GROUP, Fault.Kind.DRAIN_NODE);
+          kinds(
+              Fault.Kind.KILL,
+              Fault.Kind.KILL_AT_STEP,
+              Fault.Kind.MEMBERS,
+              Fault.Kind.WALL_JUMP,
+              Fault.Kind.ADD_EMPTY_GROUP,
+              Fault.Kind.DRAIN_NODE);
       kinds.add(Fault.Kind.STEP_TROUBLE);
       kinds.addAll(kinds(Fault.Kind.CLOCKS_AHEAD, Fault.Kind.LEADER_DESERTED));
       return kinds;

@@ -1,11 +1,11 @@
 package dev.flotilla.simulation;
 
 import dev.flotilla.simulation.backup.SimulatedBackups;
-import dev.flotilla.simulation.control.SimulatedPlacement;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.control.SimulatedPlacement;
 import dev.flotilla.simulation.faults.ControlFaults;
 import dev.flotilla.simulation.faults.Nemesis;
 import dev.flotilla.simulation.workload.ElasticWorkload;
@@ -83,12 +83,13 @@ public final class Simulation {
           scenario.services().contains(Scenario.Service.PLANNER)
               ? new SimulatedPlacement(world, meta, scenario.links())
               : null;
-      this.control = new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
+      this.control =
+          new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
       this.backups = backedUp ? new SimulatedBackups(world, control, meta) : null;
- controlFaults = new ControlFaults(world, control, elastic::saturate, backups);
+      controlFaults = new ControlFaults(world, control, elastic::saturate, backups);
     } else {
       this.control = null;
- this.backups = null;
+      this.backups = null;
     }
     this.nemesis = new Nemesis(world, scenario.links(), workload::burst, controlFaults);
     this.convergence = new ConvergenceCheck(world, workload, control);
@@ -100,7 +101,7 @@ public final class Simulation {
 
   private CommandChecker checker(int group) {
     CommandChecker checker = workload.checker(group);
- return backups == null ? checker : backups.recording(group, checker);
+    return backups == null ? checker : backups.recording(group, checker);
   }
 
   public static RunResult run(Scenario scenario) {

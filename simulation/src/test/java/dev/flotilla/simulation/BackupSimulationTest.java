@@ -1,24 +1,24 @@
 package dev.flotilla.simulation;
 
-import dev.flotilla.simulation.control.Step;
-import java.util.ArrayList;
-import ch.qos.logback.classic.Level;
-import dev.flotilla.simulation.faults.Fault;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Topology;
-import java.util.List;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 import static dev.flotilla.simulation.ScriptedRuns.cluster;
 import static dev.flotilla.simulation.ScriptedRuns.fault;
 import static dev.flotilla.simulation.ScriptedRuns.withKeyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Clusters that are backed up. Every cut must restore to a gapless prefix of a chain of writes. */
 class BackupSimulationTest {
@@ -39,12 +39,13 @@ class BackupSimulationTest {
   /** Only the nodes of {@code meta} and the keyspace are ahead, so slots can move meanwhile. */
   @Test
   void everyCutRestoresWhileSlotsMoveAndClocksAreAnHourApart() {
-    List<Fault> faults = new ArrayList<>(List.of(
-            new Fault(Kind.CLOCKS_AHEAD, 100, 0, 0, Topology.META, 1),
-            fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 2),
-            
-            fault(Kind.MAJORITY_LOST, 4_000, 100, 0, 0),
-            fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2)));
+    List<Fault> faults =
+        new ArrayList<>(
+            List.of(
+                new Fault(Kind.CLOCKS_AHEAD, 100, 0, 0, Topology.META, 1),
+                fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 2),
+                fault(Kind.MAJORITY_LOST, 4_000, 100, 0, 0),
+                fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2)));
     for (Step step : List.of(Step.IMPORT, Step.DECIDE, Step.ACTIVATE, Step.RELEASE, Step.TRIM)) {
       faults.add(fault(Kind.CUT_AT_STEP, 2_000, 0, 0, step.ordinal()));
     }
@@ -55,7 +56,8 @@ class BackupSimulationTest {
         .containsKeys(
             Mark.CUT_WITH_CLOCKS_AN_HOUR_APART,
             Mark.CUT_RESTORED_FROM_ARCHIVE,
-            Mark.CUT_WITH_FROZEN_SLOTS, Mark.MOVE_COMMITTED,
+            Mark.CUT_WITH_FROZEN_SLOTS,
+            Mark.MOVE_COMMITTED,
             Mark.AGENT_KILLED,
             Mark.SURVIVOR_RECOVERED);
   }

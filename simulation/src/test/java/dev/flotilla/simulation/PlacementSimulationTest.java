@@ -1,7 +1,14 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.ScriptedRuns.cluster;
+import static dev.flotilla.simulation.ScriptedRuns.fault;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Topology;
@@ -10,15 +17,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.slf4j.LoggerFactory;
-import static dev.flotilla.simulation.ScriptedRuns.cluster;
-import static dev.flotilla.simulation.ScriptedRuns.fault;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import ch.qos.logback.classic.Logger;
-import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.faults.Fault.Kind;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** Clusters that look after themselves. Every run must end at a fixed point of the planner. */
 class PlacementSimulationTest {
@@ -72,7 +72,9 @@ class PlacementSimulationTest {
   })
   void leadershipLeavesASickNode(Kind sickness, int amount, Mark cause) {
     Marks marks =
-        run(cluster(3, 3, 0, "123", "123"), new Fault(sickness, 2_000, 9_000, 0, Topology.META, amount));
+        run(
+            cluster(3, 3, 0, "123", "123"),
+            new Fault(sickness, 2_000, 9_000, 0, Topology.META, amount));
     assertThat(marks.hits())
         .containsKeys(cause, Mark.LEADER_EVACUATED)
         .doesNotContainKey(Mark.NODE_DECLARED_DEAD);

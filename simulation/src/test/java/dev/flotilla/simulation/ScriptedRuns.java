@@ -1,6 +1,7 @@
 package dev.flotilla.simulation;
 
 import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import dev.flotilla.simulation.faults.Fault.Kind;
 
 /**
  * Short runs with chosen faults. Each brings the planner up against some of its brakes, or the
@@ -25,7 +25,10 @@ public final class ScriptedRuns {
   public static Scenario growth(long seed) {
     Fault join = fault(Kind.JOIN, 2_000, 0, 0, 0);
     return PlacementScenarios.of(
-        seed, cluster(6, 3, 0, "123", "123", "123", "123", "123"), List.of(join, join, join), 2_100);
+        seed,
+        cluster(6, 3, 0, "123", "123", "123", "123", "123"),
+        List.of(join, join, join),
+        2_100);
   }
 
   /** The only free node has a full disk at first, and then a limit of one replica. */
@@ -113,7 +116,8 @@ public final class ScriptedRuns {
         seed,
         cluster(3, 3, 0, "123", "123", "123", "123"),
         List.of(
-            fault(Kind.BALANCE_BYTES, START, 9_000, 0, 0), fault(Kind.KILL, 2_000, 5_500, 3, 0)), 8_300);
+            fault(Kind.BALANCE_BYTES, START, 9_000, 0, 0), fault(Kind.KILL, 2_000, 5_500, 3, 0)),
+        8_300);
   }
 
   /** Cuts without a fault, apart from a group that loses its majority for a moment. */

@@ -25,14 +25,13 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+
 /** The real parts that a node has for backups, wired as the server wires them. */
 final class BackupNodes {
-  
 
   /** Of one node process. */
   record Parts(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
 
-  
   private final SimulatedControlPlane plane;
   private final WriteChain chain;
   private final SplittableRandom random;
@@ -42,7 +41,7 @@ final class BackupNodes {
   private final long maxSkewNanos;
 
   BackupNodes(World world, SimulatedControlPlane plane, WriteChain chain) {
-    
+
     this.plane = plane;
     this.chain = chain;
     this.random = world.randomStream(22_001, 0);
@@ -54,7 +53,10 @@ final class BackupNodes {
     RouterProcess process = Objects.requireNonNull(host.router());
     CutCoordinator coordinator =
         new CutCoordinator(
-            Topology.META, new Calls(process), StateStore.in(process.meta()), process.environment());
+            Topology.META,
+            new Calls(process),
+            StateStore.in(process.meta()),
+            process.environment());
     try {
       parts.put(
           host.id(),

@@ -1,14 +1,14 @@
 package dev.flotilla.simulation.backup;
 
-import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.simulation.world.Protobufs;
-import java.util.Optional;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.workload.WriteChain.Write;
+import dev.flotilla.simulation.world.Protobufs;
+import java.util.Optional;
 
 /** Looks for the writes of the chain in a state machine. */
 final class ChainReader {
@@ -18,7 +18,8 @@ final class ChainReader {
   static Optional<Boolean> has(StateMachine machine, Write write) {
     if (write.isInKeyspace()) {
       var range = RangeRequest.newBuilder().setKey(write.key());
-      byte[] query = dev.flotilla.proto.mvcc.v1.Query.newBuilder().setRange(range).build().toByteArray();
+      byte[] query =
+          dev.flotilla.proto.mvcc.v1.Query.newBuilder().setRange(range).build().toByteArray();
       return Optional.of(
           Protobufs.parse(dev.flotilla.proto.mvcc.v1.QueryResult.parser(), machine.query(query, 0))
               .getRange()

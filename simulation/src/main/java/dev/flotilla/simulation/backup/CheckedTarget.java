@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+
 /**
  * A target that goes down, and at whose writes the agent is killed. The agent may end after any
  * write, so each one must leave every backup with all its objects.

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.backup;
 
+import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.source.v1.CutGroup;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.check.CommandChecker;
@@ -12,7 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import dev.flotilla.proto.mvcc.v1.CommandResult;
 
 /** Every entry that the groups have applied, and the highest numbers that clients may have seen. */
 final class CommittedLogs {

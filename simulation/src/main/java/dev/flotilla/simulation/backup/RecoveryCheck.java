@@ -13,6 +13,7 @@ import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.replica.ReplicaCopies;
 import dev.flotilla.simulation.workload.WriteChain;
+import dev.flotilla.simulation.workload.WriteChain.Write;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
@@ -23,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import dev.flotilla.simulation.workload.WriteChain.Write;
 
 /**
  * Takes a group's majority away just after it has acknowledged a write, when its followers do not
@@ -46,8 +46,6 @@ public final class RecoveryCheck {
     waiting.add(lose);
   }
 
-  
-
   private void acked(Write write, int group) {
     CoreStatus leader = waiting.isEmpty() ? null : world.leaderStatus(group);
     if (leader == null) {
@@ -66,7 +64,8 @@ public final class RecoveryCheck {
             host.runtime()
                 .copyReplica(group, false)
                 .thenAccept(copy ->
-                    process.execute(() -> host.withoutDiskFaults(() -> recover(host, copy, write))));
+                    process.execute(
+                        () -> host.withoutDiskFaults(() -> recover(host, copy, write))));
         return;
       }
     }
@@ -95,7 +94,8 @@ public final class RecoveryCheck {
       world.marks().hit(Mark.SURVIVOR_RECOVERED);
       world
           .marks()
-          .hitIf(log.committed().getIndex() < log.end().getIndex(), Mark.UNCOMMITTED_ENTRY_RECOVERED);
+          .hitIf(
+              log.committed().getIndex() < log.end().getIndex(), Mark.UNCOMMITTED_ENTRY_RECOVERED);
       files.drop(copy.getFolder());
     } catch (IOException e) {
       throw new Violation("a survivor's copy can be replayed", e.toString(), e);

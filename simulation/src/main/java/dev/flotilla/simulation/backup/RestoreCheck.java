@@ -20,6 +20,9 @@ import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.CutGroup;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -27,6 +30,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.model.MvccRequests;
+import dev.flotilla.simulation.workload.WriteChain.Write;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Protobufs;
@@ -48,10 +52,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.IntStream;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.simulation.workload.WriteChain.Write;
 
 /**
  * Restores cuts into clusters of one to four groups. Each must have a gapless prefix of the chain,
@@ -132,9 +132,12 @@ final class RestoreCheck {
   private BitSet rebuild(List<Replay> old, long labelMillis, Workspace workspace)
       throws IOException {
     int count = 1 + random.nextInt(4);
-    List<KvCopy> sharded = old.stream().filter(Replay::isKv).map(it -> new KvCopy(it.engine())).toList();
+    List<KvCopy> sharded =
+        old.stream().filter(Replay::isKv).map(it -> new KvCopy(it.engine())).toList();
     world.marks().hitIf(sharded.size() != count, Mark.RESTORED_INTO_OTHER_GROUPS);
-    world.marks().hitIf(sharded.stream().anyMatch(it -> !it.frozen().isEmpty()), Mark.CUT_WITH_FROZEN_SLOTS);
+    world
+        .marks()
+        .hitIf(sharded.stream().anyMatch(it -> !it.frozen().isEmpty()), Mark.CUT_WITH_FROZEN_SLOTS);
     ClusterState state = founded.computeIfAbsent(count, RestoreCheck::clusterOf);
     nowMicros += MICROS_BETWEEN_RESTORES;
     Rebuild.Options options =
@@ -160,7 +163,8 @@ final class RestoreCheck {
       found.set(
           write.number(),
           ChainReader.has(owner.apply(write), write)
-              .orElseThrow(() -> new Violation("a restored cluster serves all slots", write.toString())));
+              .orElseThrow(
+                  () -> new Violation("a restored cluster serves all slots", write.toString())));
     }
     checkNumbers(machines, owner);
     return found;
@@ -192,7 +196,8 @@ final class RestoreCheck {
     }
   }
 
-  private void checkNumbers(Map<Integer, StateMachine> machines, Function<Write, StateMachine> owner) {
+  private void checkNumbers(
+      Map<Integer, StateMachine> machines, Function<Write, StateMachine> owner) {
     List<Long> numbers = new ArrayList<>();
     machines.values().forEach(machine -> numbers.add(machine.applied().index()));
     for (Write write : writes.subList(Math.max(0, writes.size() - REWRITTEN_KEYS), writes.size())) {
@@ -205,7 +210,8 @@ final class RestoreCheck {
     }
     numbers.forEach(logs::noteNumber);
     long lease =
-        inKeyspace(Objects.requireNonNull(machines.get(Topology.KEYSPACE)), MvccRequests.grant(0, 60))
+        inKeyspace(
+                Objects.requireNonNull(machines.get(Topology.KEYSPACE)), MvccRequests.grant(0, 60))
             .getLease();
     if (lease == 0 || !logs.noteLease(lease)) {
       throw new Violation("no lease id repeats after a restore", String.valueOf(lease));
@@ -215,7 +221,8 @@ final class RestoreCheck {
   /** Returns the revision of the write. */
   private static long rewrite(StateMachine machine, Write write) {
     if (write.isInKeyspace()) {
-      return inKeyspace(machine, MvccRequests.txn(MvccRequests.put(write.key().toStringUtf8(), "new")))
+      return inKeyspace(
+              machine, MvccRequests.txn(MvccRequests.put(write.key().toStringUtf8(), "new")))
           .getRevision();
     }
     Command put = Command.newBuilder().setPut(Put.newBuilder().setKey(write.key())).build();
@@ -231,7 +238,8 @@ final class RestoreCheck {
   private static byte[] apply(StateMachine machine, byte[] command) {
     AppliedPosition last = machine.applied();
     CommittedEntry entry =
-        new CommittedEntry(last.index() + 1, last.term(), machine.clockMillis(), true, List.of(command));
+        new CommittedEntry(
+            last.index() + 1, last.term(), machine.clockMillis(), true, List.of(command));
     return machine.apply(List.of(entry)).getFirst().getFirst();
   }
 }

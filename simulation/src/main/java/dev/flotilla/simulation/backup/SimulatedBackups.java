@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
+
 /** The real service of {@code backup run}, the chain of writes, and the checks of both. */
 public final class SimulatedBackups {
   private static final long RESTART_NANOS = 300_000_000L;

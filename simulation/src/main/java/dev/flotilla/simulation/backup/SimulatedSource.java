@@ -1,11 +1,14 @@
 package dev.flotilla.simulation.backup;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.backup.VoidCutException;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
+import dev.flotilla.control.source.SourceException.Reason;
 import dev.flotilla.control.source.WriterLease;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.client.v1.ClusterLayout;
@@ -14,6 +17,7 @@ import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.FileRange;
+import dev.flotilla.proto.source.v1.LogPage;
 import dev.flotilla.proto.source.v1.OpenCheckpointRequest;
 import dev.flotilla.proto.source.v1.OpenedCheckpoint;
 import dev.flotilla.proto.source.v1.ReadLogRequest;
@@ -36,17 +40,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
-import java.util.LongSummaryStatistics;
-import dev.flotilla.control.source.SourceException.Reason;
-import dev.flotilla.proto.source.v1.LogPage;
 
 /**
  * The cluster as the agent sees it, over the last balancer's links. It stands in for the gRPC
@@ -131,7 +131,9 @@ final class SimulatedSource implements ClusterSource {
 
       @Override
       public RecordReply report(ArchiveProgress progress) {
-        return RecordReply.newBuilder().setRecord(update(request.setProgress(progress).build())).build();
+        return RecordReply.newBuilder()
+            .setRecord(update(request.setProgress(progress).build()))
+            .build();
       }
 
       @Override
@@ -149,7 +151,10 @@ final class SimulatedSource implements ClusterSource {
       if (host.isUp()) {
         host.runtime()
             .backup()
-            .keepLog(request.getTarget(), target.getProgress().getArchivedMap(), target.getKeepLogMillis());
+            .keepLog(
+                request.getTarget(),
+                target.getProgress().getArchivedMap(),
+                target.getKeepLogMillis());
       }
     }
     return record;
@@ -244,7 +249,8 @@ final class SimulatedSource implements ClusterSource {
         OpenCheckpointRequest.newBuilder().setGroup(group).setMinIndex(minIndex).build();
     return repeat(() -> {
       Host replica = replicasOf(group).getFirst();
-      return new Checkpoint(replica, call(replica, host -> nodes.of(host).checkpoints().open(request)));
+      return new Checkpoint(
+          replica, call(replica, host -> nodes.of(host).checkpoints().open(request)));
     });
   }
 
@@ -283,12 +289,21 @@ final class SimulatedSource implements ClusterSource {
 
         @Override
         public int read() throws IOException {
+          return content().read();
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+          return content().read(into, offset, length);
+        }
+
+        private InputStream content() throws SourceException {
           if (content == null) {
             content =
                 fetch(host -> completedFuture(nodes.of(host).checkpoints().read(range(part))))
                     .newInput();
           }
-          return content.read();
+          return content;
         }
       };
     }
@@ -326,7 +341,9 @@ final class SimulatedSource implements ClusterSource {
             .call(host.id(), (_, reply) -> host.withoutDiskFaults(() -> serve(host, serve, reply)));
     await(answer, CALL_NANOS);
     CompletableFuture<T> served =
-        answer.getNow(Optional.empty()).orElseThrow(() -> unavailable("no answer from n" + host.id()));
+        answer
+            .getNow(Optional.empty())
+            .orElseThrow(() -> unavailable("no answer from n" + host.id()));
     if (served.isCompletedExceptionally()) {
       throw translate(served.exceptionNow());
     }

@@ -1,7 +1,5 @@
 package dev.flotilla.simulation.check;
 
-import java.util.function.ToLongFunction;
-
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -10,7 +8,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
+
 /**
  * Judges where replicas and leaders are, from the leaders' own logs: all groups have three live
  * voters, and no single step would spread or balance them better.
@@ -50,7 +50,8 @@ public final class Evenness {
         if (!now.contains(to)) {
           now.stream()
               .filter(from -> isBetter(now, from, to))
-              .forEach(from -> flaws.add("g%d could move from n%d to n%d".formatted(group, from, to)));
+              .forEach(
+                  from -> flaws.add("g%d could move from n%d to n%d".formatted(group, from, to)));
         } else if (leaderships(Objects.requireNonNull(leaders.get(group))) - leaderships(to) >= 2) {
           flaws.add("n%d could lead g%d".formatted(to, group));
         }

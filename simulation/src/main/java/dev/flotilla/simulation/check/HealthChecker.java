@@ -1,10 +1,12 @@
 package dev.flotilla.simulation.check;
 
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
 import dev.flotilla.proto.health.v1.Symptom;
+import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
@@ -13,8 +15,6 @@ import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
 import java.util.Objects;
-import dev.flotilla.proto.client.v1.Member;
-import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 
 /**
  * Checks the health marks in {@code meta}: only a silent node is declared dead, only a node that is
@@ -102,7 +102,9 @@ public record HealthChecker(World world, NodeConditions conditions) {
           && degraded.size() > Math.max(1, (voters.size() - 1) / 2)
           && !spec.hasReplicaMove()
           && spec.getMembersIndex()
-              == Objects.requireNonNull(before.groups().get(spec.getId())).getMembers().getIndex()) {
+              == Objects.requireNonNull(before.groups().get(spec.getId()))
+                  .getMembers()
+                  .getIndex()) {
         throw new Violation(
             "at most a minority of a group is degraded",
             "%s of the voters %s of g%d".formatted(degraded, voters, spec.getId()));

@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.check;
 
-import java.util.function.BiConsumer;
 import static dev.flotilla.simulation.world.Protobufs.parse;
 
 import dev.flotilla.client.meta.MetaCopy;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**

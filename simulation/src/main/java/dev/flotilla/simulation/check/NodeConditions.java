@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+
 /**
  * What was really wrong with each node, and when. The checks of health and the planner judge by
  * this record of the simulator, never by the nodes' reports.
@@ -95,7 +96,7 @@ public final class NodeConditions {
                 host.uptimeNanos() < PlacementLimits.MIN_UPTIME.toNanos() - 2 * SAMPLE_NANOS;
             case DISK_OVER_LIMIT ->
                 host.troubles().usedDiskPercent() > PlacementLimits.MAX_DISK_PERCENT;
-            
+
             case MAYBE_UNHEARD -> unheard;
             case MAYBE_SICK -> sick;
             case MAYBE_UNREPORTED -> unheard || host.troubles().reportDelayNanos() > 0;

@@ -6,6 +6,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.text.Units;
 import java.time.Duration;
 import java.util.Objects;
+
 /** The settings of health and the planner in a run: minutes are seconds here. */
 public final class PlacementLimits {
   public static final Duration DEAD_AFTER = Duration.ofSeconds(2);

@@ -2,12 +2,14 @@ package dev.flotilla.simulation.check;
 
 import dev.flotilla.control.planner.PlacementRule;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.Cause;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.LeaderMove;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.ReplicaMove;
+import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
@@ -18,8 +20,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import dev.flotilla.proto.client.v1.Member;
-import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 
 /**
  * Checks the planner's brakes, for each step that {@code meta} records. A fact about a node counts
@@ -28,8 +28,6 @@ import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 public final class StepChecker {
   /** Covers the drift between the clocks of two machines. */
   private static final long TOLERANCE_NANOS = 100_000_000L;
-
-  
 
   /**
    * @param atNanos when the driver decided on it
@@ -52,7 +50,8 @@ public final class StepChecker {
 
     @Override
     public String toString() {
-      return "%s of g%d from %d to %d at %d ms".formatted(rule, group, from, to, atNanos / 1_000_000);
+      return "%s of g%d from %d to %d at %d ms"
+          .formatted(rule, group, from, to, atNanos / 1_000_000);
     }
   }
 
@@ -82,7 +81,8 @@ public final class StepChecker {
       GroupSpec was = before.specs().getOrDefault(group, GroupSpec.getDefaultInstance());
       ReplicaMove move = spec.getReplicaMove();
       if (spec.hasReplicaMove() && !move.equals(was.getReplicaMove())) {
-        Started step = begin(new Started(move.getCause(), group, move.getFrom(), move.getTo()), before);
+        Started step =
+            begin(new Started(move.getCause(), group, move.getFrom(), move.getTo()), before);
         step.require(!was.hasReplicaMove(), "a group has one change of members at a time");
         checkReplicaMove(step, before, after);
       } else if (was.hasReplicaMove() && !spec.hasReplicaMove()) {
@@ -92,7 +92,9 @@ public final class StepChecker {
       LeaderMove transfer = spec.getLeaderMove();
       if (spec.hasLeaderMove() && !transfer.equals(was.getLeaderMove())) {
         checkTransfer(
-            begin(new Started(transfer.getCause(), group, transfer.getFrom(), transfer.getTo()), before),
+            begin(
+                new Started(transfer.getCause(), group, transfer.getFrom(), transfer.getTo()),
+                before),
             before);
       } else if (was.hasLeaderMove() && !spec.hasLeaderMove()) {
         Host leader = world.leader(group);
@@ -101,7 +103,8 @@ public final class StepChecker {
         }
       }
       if (spec.hasShare() && !spec.getShare().equals(was.getShare())) {
-        long atNanos = HostClock.timelineNanos(after.resharding().orElseThrow().getStartedAtMillis());
+        long atNanos =
+            HostClock.timelineNanos(after.resharding().orElseThrow().getStartedAtMillis());
         checkShare(begin(new Started(PlacementRule.SHARE, group, 0, 0, atNanos), before), before);
       }
     }

@@ -2,13 +2,13 @@ package dev.flotilla.simulation.check;
 
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Membership;
+import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 
 /**
  * Follows the voters in the leaders' own logs, and checks that no change of members lowers the

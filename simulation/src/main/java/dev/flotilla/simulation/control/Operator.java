@@ -1,22 +1,19 @@
 package dev.flotilla.simulation.control;
 
-import dev.flotilla.control.NodeCalls;
-import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.proto.control.v1.NodeSpec;
-import dev.flotilla.simulation.check.PlacementLimits;
-import dev.flotilla.simulation.world.Host;
-import java.util.Map;
-import java.util.Objects;
 import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.operations.ChangeOptions;
-import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.PlacementLimits;
+import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
@@ -24,6 +21,8 @@ import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -132,7 +131,8 @@ public final class Operator {
   }
 
   public void set(String key, String value) {
-    order(operations -> operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
+    order(operations ->
+        operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
   }
 
   /** Gives a setting its usual value again. */

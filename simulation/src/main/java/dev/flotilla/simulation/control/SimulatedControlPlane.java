@@ -1,7 +1,5 @@
 package dev.flotilla.simulation.control;
 
-import dev.flotilla.simulation.world.RouterProcess;
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.control.move.MoveSettings;
 import dev.flotilla.control.state.ClusterState;
@@ -20,6 +18,7 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -33,6 +32,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the control plane in every node process, and tells when it has nothing left to do. */
 public final class SimulatedControlPlane {
@@ -51,7 +51,8 @@ public final class SimulatedControlPlane {
   /**
    * @param placement null = only an operator's orders run
    */
-  public SimulatedControlPlane(World world, MetaChecker meta, Settings settings, @Nullable SimulatedPlacement placement) {
+  public SimulatedControlPlane(
+      World world, MetaChecker meta, Settings settings, @Nullable SimulatedPlacement placement) {
     this.placement = placement;
     this.world = world;
     this.meta = meta;

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+
 /** Runs the real heartbeats and health reports in every node and balancer process. */
 final class SimulatedHealth {
   private final World world;

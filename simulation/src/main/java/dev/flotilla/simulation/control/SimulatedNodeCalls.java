@@ -1,7 +1,5 @@
 package dev.flotilla.simulation.control;
 
-import dev.flotilla.simulation.world.Topology;
-import java.util.function.UnaryOperator;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
@@ -10,18 +8,21 @@ import dev.flotilla.raft.node.NodeRuntime;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.SimulatedNetwork;
+import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * The admin calls of one process to the nodes, over the simulated network.
  *
  * @param withHealth adds a node's health report to its status
  */
-public record SimulatedNodeCalls(World world, RouterProcess caller, UnaryOperator<NodeStatus> withHealth) implements NodeCalls {
+public record SimulatedNodeCalls(
+    World world, RouterProcess caller, UnaryOperator<NodeStatus> withHealth) implements NodeCalls {
   private static final long STATUS_TIMEOUT_NANOS = 1_000_000_000L;
   private static final long KEEP_ALIVE_NANOS = 500_000_000L;
 

@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.control;
 
-import java.util.Optional;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.control.RouterGroupCalls;
@@ -24,6 +23,7 @@ import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -112,13 +112,9 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   }
 
   private void register() {
-    NodeSpec self =
-        plane.node(host.id()).toBuilder()
-            .setIncarnation(runtime.incarnation())
-            .build();
+    NodeSpec self = plane.node(host.id()).toBuilder().setIncarnation(runtime.incarnation()).build();
     var _ =
-        new ClusterOperations(
-                store, plane.calls(process), host.clock()::wallMillis)
+        new ClusterOperations(store, plane.calls(process), host.clock()::wallMillis)
             .register(self)
             .whenComplete((_, failure) -> {
               if (failure != null && !(failure.getCause() instanceof RefusedChange)) {
@@ -179,7 +175,9 @@ final class SimulatedNodeControl implements NodeAgent.Node {
     return new ClusterDriver(
         steps.wrap(store, process),
         steps.wrap(new RouterGroupCalls(process.router()), process),
-        plane.calls(process), process.environment(), this::onDriverThread,
+        plane.calls(process),
+        process.environment(),
+        this::onDriverThread,
         new MoveOptions(host.clock()::wallMillis, plane.moveSettings(), MoveListener.NONE),
         placement == null ? PlacementOptions.PAUSED : placement.options());
   }

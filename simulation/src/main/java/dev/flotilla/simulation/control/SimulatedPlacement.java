@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+
 /** Switches health and the planner on, checks them, and tells when they have come to rest. */
 public final class SimulatedPlacement {
   /** A node may still be found degraded this long after its last fault. */
@@ -114,7 +115,8 @@ public final class SimulatedPlacement {
     long later = steps.steps() - stepsAtRest;
     List<String> missing = missing(state);
     if (later > 0 || !missing.isEmpty()) {
-      throw new Violation("the planner stays at its fixed point", later + " more steps; " + missing);
+      throw new Violation(
+          "the planner stays at its fixed point", later + " more steps; " + missing);
     }
     world.marks().hitIf(evenness(state).isWithinOne(), Mark.ENDED_WITHIN_ONE_OF_EVEN);
   }

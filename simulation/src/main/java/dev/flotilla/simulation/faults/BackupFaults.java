@@ -1,12 +1,13 @@
 package dev.flotilla.simulation.faults;
 
+import dev.flotilla.simulation.backup.SimulatedBackups;
 import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.control.StepInterceptor;
-import dev.flotilla.simulation.backup.SimulatedBackups;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.World;
 import java.util.SortedSet;
+
 /** Injects the faults of a cluster that is backed up. */
 record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups) {
   private static final long HOUR_MILLIS = 3_600_000L;
@@ -22,8 +23,9 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
             .limit(nodes.size() / 2 + 1)
             .forEach(node -> advance(world.host(node).clock(), fault.amount() * HOUR_MILLIS));
       }
-      case CUT_AT_STEP -> steps.delayNext(Step.values()[fault.amount()], CUT_NANOS, backups::cutSoon);
- case TARGET_DOWN -> {
+      case CUT_AT_STEP ->
+          steps.delayNext(Step.values()[fault.amount()], CUT_NANOS, backups::cutSoon);
+      case TARGET_DOWN -> {
         backups.target().setDown(true);
         nemesis.later(fault, () -> backups.target().setDown(false));
       }
@@ -62,7 +64,9 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
     }
   }
 
-  /** A group's time never goes back, and slots move only between equal times. So all clocks follow. */
+  /**
+   * A group's time never goes back, and slots move only between equal times. So all clocks follow.
+   */
   void heal() {
     backups.target().setDown(false);
     backups.target().killAgentAfter(0);

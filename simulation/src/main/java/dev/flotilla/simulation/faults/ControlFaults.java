@@ -1,9 +1,7 @@
 package dev.flotilla.simulation.faults;
 
-import dev.flotilla.simulation.backup.SimulatedBackups;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.simulation.backup.SimulatedBackups;
 import dev.flotilla.simulation.control.Operator;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.Step;
@@ -15,6 +13,8 @@ import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Injects the faults that need a control plane. Many of them wait for a step of a move. */
 public final class ControlFaults {
@@ -35,7 +35,11 @@ public final class ControlFaults {
   /**
    * @param backups null when the cluster is not backed up
    */
-  public ControlFaults(World world, SimulatedControlPlane plane, Saturation saturation, @Nullable SimulatedBackups backups) {
+  public ControlFaults(
+      World world,
+      SimulatedControlPlane plane,
+      Saturation saturation,
+      @Nullable SimulatedBackups backups) {
     this.backups = backups == null ? null : new BackupFaults(world, plane.steps(), backups);
     this.world = world;
     this.plane = plane;

@@ -138,8 +138,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** The wall clocks of a majority of the group's nodes are amount hours ahead from now on. */
     CLOCKS_AHEAD,
     /** A move waits before a step until the agent has taken a cut; the amount selects the step. */
- CUT_AT_STEP,
- /** The backup's target refuses all calls. */
+    CUT_AT_STEP,
+    /** The backup's target refuses all calls. */
     TARGET_DOWN,
     /** The backup's agent is killed after its Nth write to the target (N = amount). */
     AGENT_KILLED,

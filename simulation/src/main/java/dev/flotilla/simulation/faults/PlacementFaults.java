@@ -9,6 +9,7 @@ import dev.flotilla.simulation.world.World;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntConsumer;
+
 /** Injects the faults that health and the planner are there for. */
 record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -47,7 +48,9 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
           during(
               fault,
               millis ->
-                  world.hosts().forEach(each -> each.diskFaults().setSyncNanos(millis * NANOS_PER_MILLI)));
+                  world
+                      .hosts()
+                      .forEach(each -> each.diskFaults().setSyncNanos(millis * NANOS_PER_MILLI)));
       case LATE_REPORTS ->
           during(fault, millis -> host.troubles().setReportDelayNanos(millis * NANOS_PER_MILLI));
       case CROWDED_DISK -> during(fault, host::setUsedDiskPercent);
@@ -121,7 +124,8 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
                 world.leader(group) != null
                     && world.hostsOf(group).stream()
                             .map(world::host)
-                            .filter(host -> host.isGone() || host.isDamaged() || victims.contains(host))
+                            .filter(
+                                host -> host.isGone() || host.isDamaged() || victims.contains(host))
                             .count()
                         <= 1);
   }

@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.simulation.model.MvccRequests;
 import dev.flotilla.simulation.world.Balancer;
@@ -13,9 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
-import dev.flotilla.proto.mvcc.v1.Command;
-import dev.flotilla.proto.client.v1.Request;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 
 /**
  * Writes 1, 2, 3 and so on to keys of different groups and both keyspaces, each after the answer to
@@ -79,8 +79,6 @@ public final class WriteChain {
     stopped = true;
   }
 
-  
-
   /** Writes without a pause for a while. A whole run at that speed would take long. */
   public void hurry(long nanos) {
     hurryUntilNanos = world.timeline().nowNanos() + nanos;
@@ -138,7 +136,7 @@ public final class WriteChain {
     }
     long nowNanos = world.timeline().nowNanos();
     Write acked = new Write(write.number, write.sentNanos, nowNanos);
- writes.set(write.number - 1, acked);
+    writes.set(write.number - 1, acked);
     busy = false;
     // No process may end inside one of its own callbacks.
     world.timeline().after(0, () -> onAcked.accept(acked, group));

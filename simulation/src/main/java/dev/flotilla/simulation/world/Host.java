@@ -35,7 +35,11 @@ public final class Host {
 
   /** One node process. */
   private record NodeProcess(
-      int generation, NodeEnvironment environment, NodeRuntime runtime, NodePort port, List<SimulatedThread> threads) {}
+      int generation,
+      NodeEnvironment environment,
+      NodeRuntime runtime,
+      NodePort port,
+      List<SimulatedThread> threads) {}
 
   /** Why a process ended by itself. */
   public record Exit(int code, String reason) {}
@@ -302,11 +306,9 @@ public final class Host {
     exit = null;
     NodePort port = new NodePort(world, this, generation);
 
-    NodeEnvironment environment = new NodeEnvironment(
-                  clock,
-                  disk,
-                  port,
-                  new SeededStreams(world.random().roll(id, generation) ^ startCount));
+    NodeEnvironment environment =
+        new NodeEnvironment(
+            clock, disk, port, new SeededStreams(world.random().roll(id, generation) ^ startCount));
     NodeRuntime runtime;
     try {
       runtime =

@@ -26,7 +26,9 @@ public final class HostTroubles {
     if (nanos > 0) {
       timeline.after(
           ANSWERS_NANOS,
-          () -> driverStalledUntilNanos = Math.max(driverStalledUntilNanos, timeline.nowNanos() + nanos));
+          () ->
+              driverStalledUntilNanos =
+                  Math.max(driverStalledUntilNanos, timeline.nowNanos() + nanos));
     }
   }
 

@@ -1,10 +1,10 @@
 package dev.flotilla.simulation.world;
 
-import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * Directed links between nodes and balancers, with configurable loss, delay and partitions. The
@@ -33,7 +33,7 @@ public final class SimulatedNetwork {
   private final DeterministicRandom random;
   private final Map<Long, LinkState> links = new HashMap<>();
   private final TreeSet<Long> cuts = new TreeSet<>();
-  
+
   /** By endpoint. */
   private final Map<Integer, Integer> packetLossPercent = new TreeMap<>();
 
@@ -129,7 +129,10 @@ public final class SimulatedNetwork {
     long roll = roll(from, to, StreamKind.CLIENT, link);
     long at =
         Math.max(
-            link.lastArrivalNanos, timeline.nowNanos() + delay(DeterministicRandom.next(roll)) + retransmission(from, to, roll));
+            link.lastArrivalNanos,
+            timeline.nowNanos()
+                + delay(DeterministicRandom.next(roll))
+                + retransmission(from, to, roll));
     link.lastArrivalNanos = at;
     timeline.at(at, () -> arrive(from, to, delivery));
     if (hits(roll, conditions.lossPerMillion())) {

@@ -25,7 +25,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param zones number of zones, to which the nodes belong in turn; 0 = they name none
  * @param firstNodes how many nodes the cluster file has. The others are off until they join
  */
-public record Topology(int nodes, SortedMap<Integer, SortedSet<Integer>> groups, int balancers, int zones, int firstNodes) {
+public record Topology(
+    int nodes,
+    SortedMap<Integer, SortedSet<Integer>> groups,
+    int balancers,
+    int zones,
+    int firstNodes) {
   /** The id of the group {@code meta}. A cluster that has it runs the control plane. */
   public static final int META = 99;
 

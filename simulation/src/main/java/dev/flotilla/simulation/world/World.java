@@ -41,7 +41,7 @@ public final class World {
   private final SimulatedNetwork network;
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
   private final SortedMap<Integer, SortedSet<Integer>> hosting = new TreeMap<>();
-  
+
   /** A cache of {@link #groupsOf}, which is asked after every event. */
   private final Map<Integer, List<Integer>> hosted = new TreeMap<>();
 

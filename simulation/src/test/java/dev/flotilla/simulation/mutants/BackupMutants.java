@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.mutants;
 
 import java.util.List;
+
 /** Cuts, the archive, restore and recovery. */
 final class BackupMutants {
   private static final int SEEDS = 10;
@@ -42,7 +43,12 @@ final class BackupMutants {
                 "RetentionPlan",
                 "firstNeeded.putIfAbsent(liveChain, 1L);",
                 "firstNeeded.putIfAbsent(liveChain, 1L); found.backups().stream().filter(gone -> expired.contains(gone.getId())).forEach(gone -> ManifestObjects.objects(gone).forEach(object -> needed.remove(object.getName())));"),
-        of("recover-only-committed-entries", "a recovery drops what the survivor does not know as committed")
-            .edit("SurvivorLog", "long last = end().getIndex();", "long last = committed().getIndex();"));
+        of(
+                "recover-only-committed-entries",
+                "a recovery drops what the survivor does not know as committed")
+            .edit(
+                "SurvivorLog",
+                "long last = end().getIndex();",
+                "long last = committed().getIndex();"));
   }
 }

@@ -1,12 +1,11 @@
 package dev.flotilla.simulation.mutants;
 
-import dev.flotilla.simulation.ScriptedRuns;
-import java.util.function.LongFunction;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
+import dev.flotilla.simulation.ScriptedRuns;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.workload.WorkloadPlan;
@@ -20,6 +19,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 
 /**

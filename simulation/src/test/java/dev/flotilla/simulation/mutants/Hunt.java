@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.mutants;
 
-import java.util.regex.Pattern;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,6 +12,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -78,8 +78,7 @@ final class Hunt {
     }
     String booter = System.getProperty("surefire.test.class.path");
     String entries = booter == null ? System.getProperty("java.class.path") : booter;
-    classPath =
-        Pattern.compile(File.pathSeparator).splitAsStream(entries).map(Path::of).toList();
+    classPath = Pattern.compile(File.pathSeparator).splitAsStream(entries).map(Path::of).toList();
     compiler = new MutantCompiler(repository(), classPath);
   }
 
@@ -134,7 +133,8 @@ final class Hunt {
   Result hunt(Mutant mutant, int starts) throws IOException {
     long startedNanos = System.nanoTime();
     SeedRun simulator =
-        new MutantLoader(compiler.compile(mutant), users(), Hunt.class.getClassLoader()).simulator();
+        new MutantLoader(compiler.compile(mutant), users(), Hunt.class.getClassLoader())
+            .simulator();
     int[] seedsToCatch = new int[starts];
     String violation = null;
     for (int start = 0; start < starts; start++) {

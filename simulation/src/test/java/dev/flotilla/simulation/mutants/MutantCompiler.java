@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.mutants;
 
-import org.jspecify.annotations.Nullable;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,12 +28,13 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
+import org.jspecify.annotations.Nullable;
 
 /** Patches the sources of a mutant and compiles just those against everything else. */
 final class MutantCompiler {
-  private static final List<String> MODULES = List.of("raft-node", "kv-fsm", "client", "control", "backup");
+  private static final List<String> MODULES =
+      List.of("raft-node", "kv-fsm", "client", "control", "backup");
 
-  
   private final List<Path> classPath;
   private final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 

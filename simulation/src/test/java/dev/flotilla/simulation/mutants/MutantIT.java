@@ -99,7 +99,7 @@ final class MutantIT {
     StringBuilder table = new StringBuilder();
     table
         .append("| mutant | hazard | the bug | runs | seeds to catch | what gave it away | ms |\n")
-.append("| --- | --- | --- | --- | --- | --- | --- |\n");
+        .append("| --- | --- | --- | --- | --- | --- | --- |\n");
     for (Hunt.Result result : results) {
       Mutant mutant = result.mutant();
       table.append(
@@ -110,7 +110,8 @@ final class MutantIT {
                   mutant.what(),
                   mutant.focus(),
                   seeds(result),
-                  result.rule(), result.millis()));
+                  result.rule(),
+                  result.millis()));
     }
     Path target = Files.createDirectories(Path.of("target"));
     Files.writeString(target.resolve("mutants.md"), table);

@@ -1,9 +1,9 @@
 package dev.flotilla.simulation.mutants;
 
-import java.util.Set;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**

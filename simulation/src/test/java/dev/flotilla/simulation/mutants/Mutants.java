@@ -18,7 +18,9 @@ final class Mutants {
             MvccMutants.all(),
             AnswerMutants.all(),
             MembershipMutants.all(),
-            MoveMutants.all(), PlannerMutants.all(), BackupMutants.all())
+            MoveMutants.all(),
+            PlannerMutants.all(),
+            BackupMutants.all())
         .flatMap(List::stream)
         .toList();
   }

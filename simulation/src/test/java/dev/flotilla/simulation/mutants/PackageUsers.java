@@ -2,6 +2,8 @@ package dev.flotilla.simulation.mutants;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -13,8 +15,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
 
 /** Which of our packages use which, according to their class files. */
 final class PackageUsers {
@@ -50,7 +50,8 @@ final class PackageUsers {
           PACKAGE_OF_CLASS
               .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
               .results()
-              .forEach(used -> users.computeIfAbsent(dotted(used.group(1)), _ -> new TreeSet<>()).add(user));
+              .forEach(used ->
+                  users.computeIfAbsent(dotted(used.group(1)), _ -> new TreeSet<>()).add(user));
         }
       }
     }
@@ -67,7 +68,8 @@ final class PackageUsers {
   /** The packages of these classes, and all that use them, directly or not. */
   Set<String> reaching(Set<String> classNames) {
     Set<String> found = new TreeSet<>();
-    Deque<String> next = new ArrayDeque<>(classNames.stream().map(PackageUsers::packageOf).toList());
+    Deque<String> next =
+        new ArrayDeque<>(classNames.stream().map(PackageUsers::packageOf).toList());
     while (!next.isEmpty()) {
       String used = next.remove();
       if (found.add(used)) {

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 import java.util.stream.Stream;
+
 /** One for each brake of the planner and of health. */
 final class PlannerMutants {
   private static final int SEEDS = 10;
@@ -9,7 +10,9 @@ final class PlannerMutants {
   private PlannerMutants() {}
 
   static List<Mutant> all() {
-    return Stream.of(ofTheCluster(), ofTargets(), ofGroups(), ofHealth()).flatMap(List::stream).toList();
+    return Stream.of(ofTheCluster(), ofTargets(), ofGroups(), ofHealth())
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static Mutant of(String name, String what, Focus focus) {
@@ -18,13 +21,22 @@ final class PlannerMutants {
 
   private static List<Mutant> ofTheCluster() {
     return List.of(
-        of("paused-placement-goes-on", "steps run although placement is paused", Focus.LEADERS_MOVED_BACK)
+        of(
+                "paused-placement-goes-on",
+                "steps run although placement is paused",
+                Focus.LEADERS_MOVED_BACK)
             .edit("Brakes", "return settings.paused() ?", "return false ?"),
-        of("repairs-in-a-large-outage", "steps run while half of the nodes are silent", Focus.MANY_DOWN)
+        of(
+                "repairs-in-a-large-outage",
+                "steps run while half of the nodes are silent",
+                Focus.MANY_DOWN)
             .edit("Brakes", "3 * suspect > expected.size()", "suspect > expected.size()"),
         of("no-limit-of-moves", "any number of replicas move at once", Focus.GROWTH)
             .edit("Brakes", "draft.otherMoves >= maxMoves", "draft.otherMoves < 0"),
-        of("slots-move-while-commits-are-slow", "shares change while a node is down", Focus.UNEVEN_BYTES)
+        of(
+                "slots-move-while-commits-are-slow",
+                "shares change while a node is down",
+                Focus.UNEVEN_BYTES)
             .edit("ShareBalance", ".or(brakes::slowCommits)", ""));
   }
 
@@ -32,41 +44,70 @@ final class PlannerMutants {
     return List.of(
         of("silent-target", "a voter is replaced by a node that does not answer", Focus.STUCK_MOVE)
             .edit("Brakes", "return target.answers;", "return true;")
-            .edit("Brakes", "left < DISK_MARGIN_BYTES", "(node.answers && left < DISK_MARGIN_BYTES)"),
+            .edit(
+                "Brakes", "left < DISK_MARGIN_BYTES", "(node.answers && left < DISK_MARGIN_BYTES)"),
         of("two-snapshots-at-once", "a node receives several replicas at once", Focus.FULL_TARGET)
             .edit("Brakes", "return incoming != null ?", "return false ?"),
         of("disk-limit-ignored", "a replica goes to a disk that is 90 % full", Focus.FULL_TARGET)
             .edit("Brakes", "used * 100 > total * maxDiskPercent", "used > total"),
         of("replica-limit-ignored", "a node gets more replicas than it may have", Focus.FULL_TARGET)
             .edit("Brakes", "node.groups.size() >= limit", "node.groups.size() < 0"),
-        of("uptime-ignored", "a node gets replicas and leaderships as soon as it starts", Focus.GROWTH)
+        of(
+                "uptime-ignored",
+                "a node gets replicas and leaderships as soon as it starts",
+                Focus.GROWTH)
             .edit("Brakes", "minUptimeMillis - node.status.getUptimeMillis()", "0"));
   }
 
   private static List<Mutant> ofGroups() {
     return List.of(
-        of("two-moves-of-one-group", "a repair starts while another replica of its group moves", Focus.STUCK_MOVE)
+        of(
+                "two-moves-of-one-group",
+                "a repair starts while another replica of its group moves",
+                Focus.STUCK_MOVE)
             .edit("Brakes", "return group.movesReplica ? holds(", "return false ? holds("),
-        of("incomplete-group-balanced", "a live voter moves while another one is down", Focus.MAINTENANCE)
+        of(
+                "incomplete-group-balanced",
+                "a live voter moves while another one is down",
+                Focus.MAINTENANCE)
             .edit("Brakes", "!votes(group, voter)", "false"),
-        of("balance-without-gain", "a replica moves to a node that has only one fewer", Focus.GROWTH)
-            .edit("ReplicaBalance", "from.groups.size() - to.groups.size() < 2", "from.groups.size() - to.groups.size() < 1")
+        of(
+                "balance-without-gain",
+                "a replica moves to a node that has only one fewer",
+                Focus.GROWTH)
+            .edit(
+                "ReplicaBalance",
+                "from.groups.size() - to.groups.size() < 2",
+                "from.groups.size() - to.groups.size() < 1")
             .edit("Brakes", "from.replicas - to.replicas < 2", "from.replicas - to.replicas < 1"),
         of("no-cooldown-of-members", "a group's members change again at once", Focus.GROWTH)
             .edit("Brakes", "return unseen || changedMillis != 0", "return unseen"),
-        of("no-cooldown-of-leaders", "a group's leadership moves again at once", Focus.LEADERS_MOVED_BACK)
-            .edit("Brakes", ".filter(ReplicaStatus::hasSinceTransferMillis)", ".filter(_ -> false)"));
+        of(
+                "no-cooldown-of-leaders",
+                "a group's leadership moves again at once",
+                Focus.LEADERS_MOVED_BACK)
+            .edit(
+                "Brakes", ".filter(ReplicaStatus::hasSinceTransferMillis)", ".filter(_ -> false)"));
   }
 
   private static List<Mutant> ofHealth() {
     return List.of(
-        of("suspect-node-replaced", "a repair does not wait until the node is dead", Focus.MAINTENANCE)
+        of(
+                "suspect-node-replaced",
+                "a repair does not wait until the node is dead",
+                Focus.MAINTENANCE)
             .edit("VoterRules", ".or(() -> notDeadYet(node))", ""),
         of("paused-node-replaced", "a node in maintenance is replaced", Focus.MAINTENANCE)
             .edit("VoterRules", "return Brakes.isInMaintenance(node) ?", "return false ?"),
-        of("dead-although-heard", "a node that its leaders hear is dead for its late reports", Focus.LATE_REPORTS)
-            .edit("NodeHistory", "suspect && !heard", "suspect"),
-        of("stall-counts-against-nodes", "a driver takes its own stall for the nodes' silence", Focus.LATE_REPORTS)
+        of(
+                "dead-although-heard",
+                "a node that its leaders hear is dead for its late reports",
+                Focus.LATE_REPORTS)
+            .edit("HealthTracker", "boolean heard =", "boolean heard = false; boolean ignored ="),
+        of(
+                "stall-counts-against-nodes",
+                "a driver takes its own stall for the nodes' silence",
+                Focus.LATE_REPORTS)
             .edit(
                 "HealthTracker",
                 "Math.min(nowNanos - lastCallNanos, settings.intervalNanos() * 3 / 2)",
