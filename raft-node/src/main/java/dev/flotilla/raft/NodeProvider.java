@@ -16,21 +16,32 @@ import java.util.function.Supplier;
  * programs neither call nor implement it.
  */
 public interface NodeProvider {
-  /** What {@link RaftNode} needs of a node; it describes the methods. */
+  /**
+   * What {@link RaftNode} needs of a node; it describes the methods. Those that came after release
+   * 0.2 have defaults, because the interface is in a public package.
+   */
   interface Node extends NodeHandler {
     CompletableFuture<Integer> leaderOf(int group);
 
     CompletableFuture<Boolean> openReplica(ReplicaSpec spec);
 
-    CompletableFuture<Boolean> foundReplica(ReplicaSpec spec);
+    default CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
+      return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
 
-    boolean isEmpty();
+    default boolean isEmpty() {
+      return false;
+    }
 
     CompletableFuture<Boolean> deleteReplica(int group, long incarnation);
 
-    CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly);
+    default CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
+      return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
 
-    CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read);
+    default CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read) {
+      return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
 
     SortedSet<Integer> storedGroups();
 

@@ -190,7 +190,7 @@ class SecureClusterTest {
     for (String step : List.of("begin", "cancel")) {
       CommandRun run = new CommandRun();
       assertThat(run.run("restart", step, "n2", "--as", "n2", "-c", file)).as(run::err).isZero();
-      assertThat(run.err()).isEmpty();
+      assertThat(run.out()).containsAnyOf("n2 may stop now", "is cancelled");
     }
   }
 

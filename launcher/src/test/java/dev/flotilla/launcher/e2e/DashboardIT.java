@@ -363,11 +363,7 @@ final class DashboardIT {
   @Test
   @Order(2)
   void theAgeOfTheNewestBackupIsShown(@TempDir Path target) {
-    CommandRun run = new CommandRun();
-    String data = cluster.directory().toString();
-    assertThat(run.run("backup", "create", target.toString(), "--no-encryption", "-c", data))
-        .as(run::err)
-        .isZero();
+    command("backup", "create", target.toString(), "--no-encryption");
 
     await(() -> find("backup").getText().startsWith("restorable to "));
   }
@@ -468,6 +464,29 @@ final class DashboardIT {
     await(() -> !attribute(card("g3"), "data-leader").equals(leader));
     await(() -> pid(leader) != pid && pid(leader) != 0);
     await(() -> attribute(row(leader), "data-role").equals("FOLLOWER"));
+  }
+
+  @Test
+  @Order(9)
+  void aRollingRestartIsShownAtItsNode() {
+    await(DashboardIT::isWell);
+    long pid = pid("n9");
+
+    command("restart", "begin", "n9");
+    await(() -> find("nodes-summary").getText().contains("1 restarting"));
+    command("restart", "cancel", "n9");
+    command("restart", "--rolling", "--nodes", "n9");
+
+    assertThat(pid("n9")).isNotEqualTo(pid);
+    await(() -> !find("nodes-summary").getText().contains("restarting"));
+  }
+
+  private static void command(String... arguments) {
+    String[] all =
+        Stream.concat(Stream.of(arguments), Stream.of("-c", cluster.directory().toString()))
+            .toArray(String[]::new);
+    CommandRun run = new CommandRun();
+    assertThat(run.run(all)).as(run::err).isZero();
   }
 
   private static long pid(String node) {

@@ -34,7 +34,19 @@ final class JavaSurface {
   private static final List<String> ARGUMENTS = List.of("dev.flotilla.raft.core.RaftOptions");
 
   private static final List<String> PROTOS =
-      List.of("access", "admin", "client", "control", "kv", "mvcc", "raft");
+      List.of(
+          "access",
+          "admin",
+          "archive",
+          "client",
+          "control",
+          "health",
+          "kv",
+          "mvcc",
+          "raft",
+          "recovery",
+          "restore",
+          "source");
 
   /** Begins the line of an abstract method. A class must not gain one. */
   static final String ABSTRACT = "abstract ";

@@ -71,7 +71,10 @@ final class JsonSurface {
       page("balancer", balancer, path);
     }
     for (String path : List.of("/raft/status", "/status", "/cluster")) {
-      page("node", "http://" + config.node(1).http().advertise(), path);
+      // Only a leader has all fields.
+      for (ClusterConfig.Node node : config.nodes()) {
+        page("node", "http://" + node.http().advertise(), path);
+      }
     }
   }
 

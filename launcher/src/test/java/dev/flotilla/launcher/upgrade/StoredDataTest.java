@@ -41,6 +41,9 @@ import tools.jackson.databind.JsonNode;
 final class StoredDataTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
+  private static final Overrides MEMBERS_STAY =
+      Overrides.of(List.of("placement.paused=true"), Map.of());
+
   @TempDir Path temp;
   @AutoClose private final HttpClient http = HttpClient.newHttpClient();
   private String balancer = "";
@@ -58,12 +61,14 @@ final class StoredDataTest {
         "format-2-killed",
         "format-2-stopped",
         "format-3-killed",
-        "format-3-stopped"
+        "format-3-stopped",
+        "format-4-killed",
+        "format-4-stopped"
       })
   void opensWhole(String name) throws Exception {
     DataDirectory directory = new DataDirectory(RecordedData.unpack(name, temp));
     ClusterConfig config =
-        directory.prepare(new LocalLayout(FreePorts.base(), 2, 3, 3), Overrides.none());
+        directory.prepare(new LocalLayout(FreePorts.base(), 2, 3, 3), MEMBERS_STAY);
     balancer = "http://" + config.balancer().advertise();
     JvmCluster cluster =
         JvmCluster.start(
