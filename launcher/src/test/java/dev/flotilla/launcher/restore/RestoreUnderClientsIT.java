@@ -173,6 +173,17 @@ final class RestoreUnderClientsIT {
 
   @Test
   @Order(4)
+  void theRestoredClusterMovesSlotsAndIsBackedUpIntoTheSameTarget() {
+    List<String> before = content();
+    run(ExitCode.DONE, "groups", "remove", "g5");
+    assertThat(content()).isEqualTo(before);
+    run(ExitCode.DONE, "backup", "create", backups);
+    assertThat(run(ExitCode.DONE, "restore", backups, "--dry-run"))
+        .containsPattern("etcd +mvcc +3 ");
+  }
+
+  @Test
+  @Order(5)
   void aNodeFromBeforeIsDismissedAndAnEmptyOneJoins() throws Exception {
     nodes.stop(3);
     assertThat(
@@ -190,7 +201,7 @@ final class RestoreUnderClientsIT {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   void refusedRestoresLeaveTheNodesReadyForASnapshotOfEtcdctl() throws Exception {
     Path snapshot = directory.resolve("snapshot.db");
     try (OutputStream file = Files.newOutputStream(snapshot)) {
