@@ -1,10 +1,10 @@
 package dev.flotilla.backup.restore;
 
-import static dev.flotilla.backup.restore.LoggedCluster.ETCD;
-import static dev.flotilla.backup.restore.LoggedCluster.META;
-import static dev.flotilla.backup.restore.LoggedCluster.START_MILLIS;
-import static dev.flotilla.backup.restore.LoggedCluster.at;
-import static dev.flotilla.backup.restore.LoggedGroup.putting;
+import static dev.flotilla.backup.restore.RecordedCluster.ETCD;
+import static dev.flotilla.backup.restore.RecordedCluster.META;
+import static dev.flotilla.backup.restore.RecordedCluster.START_MILLIS;
+import static dev.flotilla.backup.restore.RecordedCluster.at;
+import static dev.flotilla.backup.restore.RecordedGroup.putting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -50,21 +50,21 @@ final class RebuildTest {
   }
 
   private static dev.flotilla.proto.mvcc.v1.CommandResult execute(
-      LoggedGroup keyspace, dev.flotilla.proto.mvcc.v1.Command.Builder command) {
+      RecordedGroup keyspace, dev.flotilla.proto.mvcc.v1.Command.Builder command) {
     return keyspace.execute(command, dev.flotilla.proto.mvcc.v1.CommandResult.parser());
   }
 
-  private static long put(LoggedGroup keyspace, String key, ByteString value) {
+  private static long put(RecordedGroup keyspace, String key, ByteString value) {
     return execute(keyspace, mvcc().setTxn(new MetaTransaction().put(key, value).toProto()))
         .getRevision();
   }
 
-  private static long grant(LoggedGroup keyspace) {
+  private static long grant(RecordedGroup keyspace) {
     return execute(keyspace, mvcc().setGrantLease(GrantLease.newBuilder().setTtlSeconds(10)))
         .getLease();
   }
 
-  private static List<KeyValue> keysOf(LoggedGroup keyspace) {
+  private static List<KeyValue> keysOf(RecordedGroup keyspace) {
     ByteString all = ByteString.copyFrom(new byte[1]);
     return keyspace
         .query(
@@ -76,7 +76,7 @@ final class RebuildTest {
   }
 
   /** Both kinds of group answer the same query. */
-  private static Status watchFrom(LoggedGroup group, long position) {
+  private static Status watchFrom(RecordedGroup group, long position) {
     return group
         .query(
             Query.newBuilder()
@@ -88,24 +88,24 @@ final class RebuildTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 5})
   void threeGroupsRestoreIntoAnyNumberWithEqualContent(int groups) throws IOException {
-    LoggedCluster old = LoggedCluster.of(3);
+    RecordedCluster old = RecordedCluster.of(3);
     for (int i = 0; i < 500; i++) {
       String key = "key" + i % 400;
       old.ownerOf(key).put(putting(key, "value" + i).setTtlMillis(i % 3 * 3_600_000L));
       put(old.group(ETCD), "etcd" + i % 20, ByteString.copyFromUtf8("value" + i));
     }
-    LoggedCluster restored = old.restore(groups, at(LATER));
+    RecordedCluster restored = old.restore(groups, at(LATER));
     assertThat(restored.content()).hasSize(400).isEqualTo(old.content());
     assertThat(keysOf(restored.group(ETCD))).hasSize(20).isEqualTo(keysOf(old.group(ETCD)));
   }
 
   @Test
   void aGroupThatKeepsItsSlotsKeepsItsFiles() throws IOException {
-    Workspace workspace = LoggedCluster.workspace();
-    List<Replay> old = LoggedCluster.of(3).replay(workspace);
+    Workspace workspace = RecordedCluster.workspace();
+    List<Replay> old = RecordedCluster.of(3).replay(workspace);
     RestoredCluster built =
         Rebuild.of(
-            old, LoggedCluster.genesis(3).state(), at(LATER), workspace, ProgressMeter.silent());
+            old, RecordedCluster.genesis(3).state(), at(LATER), workspace, ProgressMeter.silent());
     for (int i = 0; i < 4; i++) {
       assertThat(built.groups().get(i).engine()).isSameAs(old.get(i).engine());
     }
@@ -115,14 +115,14 @@ final class RebuildTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
   void noNumberRepeats(int groups) throws IOException {
-    LoggedCluster old = LoggedCluster.of(3);
+    RecordedCluster old = RecordedCluster.of(3);
     old.put("old", "1");
     grant(old.group(ETCD));
-    List<LoggedCluster> lives =
+    List<RecordedCluster> lives =
         List.of(old, old.restore(groups, at(LATER)), old.restore(groups, at(LATER + 1_000)));
     List<List<Long>> numbers = new ArrayList<>();
     List<Long> leases = new ArrayList<>();
-    for (LoggedCluster life : lives) {
+    for (RecordedCluster life : lives) {
       for (int group : List.of(1, 2, ETCD, META)) {
         for (List<Long> earlier : numbers) {
           // The first two are positions of watches.
@@ -153,7 +153,7 @@ final class RebuildTest {
 
   @Test
   void theFloorIsAboveImportedRevisionsAndAWishedOne() throws IOException {
-    LoggedCluster old = LoggedCluster.of(1);
+    RecordedCluster old = RecordedCluster.of(1);
     long wished = 1L << 52;
     assertThat(
             old.restore(1, new Rebuild.Options(LATER * 1_000, START_MILLIS, wished, false, 1))
@@ -165,24 +165,24 @@ final class RebuildTest {
 
   @Test
   void aRetryOfARestoredWriteTakesNoEffectAndOneOfALostWriteRuns() throws IOException {
-    LoggedCluster old = LoggedCluster.of(3);
+    RecordedCluster old = RecordedCluster.of(3);
     Command.Builder add =
         Command.newBuilder()
             .setClientIdLow(7)
             .setAdd(Add.newBuilder().setKey(ByteString.copyFromUtf8("count")).setDelta(1));
     old.ownerOf("count").execute(add.setSeq(1), CommandResult.parser());
-    LoggedGroup owner = old.restore(5, at(LATER)).ownerOf("count");
+    RecordedGroup owner = old.restore(5, at(LATER)).ownerOf("count");
     assertThat(owner.execute(add.setSeq(1), CommandResult.parser()).getNumber()).isEqualTo(1);
     assertThat(owner.execute(add.setSeq(2), CommandResult.parser()).getNumber()).isEqualTo(2);
   }
 
   @Test
   void keysKeepTheirDeadlinesOrTheirRemainingTime() throws IOException {
-    LoggedCluster old = LoggedCluster.of(1);
+    RecordedCluster old = RecordedCluster.of(1);
     old.group(1).put(putting("short", "1").setTtlMillis(10_000));
     old.group(1).put(putting("long", "1").setTtlMillis(100_000));
     old.put("forever", "1");
-    Workspace workspace = LoggedCluster.workspace();
+    Workspace workspace = RecordedCluster.workspace();
     assertThat(
             Rebuild.of(
                     old.replay(workspace),
@@ -204,9 +204,9 @@ final class RebuildTest {
 
   @Test
   void aLeaseHasItsFullTimeAgainAndThenExpires() throws IOException {
-    LoggedCluster old = LoggedCluster.of(1);
+    RecordedCluster old = RecordedCluster.of(1);
     long lease = grant(old.group(ETCD));
-    LoggedGroup keyspace = old.restore(1, at(LATER)).group(ETCD);
+    RecordedGroup keyspace = old.restore(1, at(LATER)).group(ETCD);
     Query.Builder describe = Query.newBuilder().setLease(GetLease.newBuilder().setId(lease));
     assertThat(keyspace.query(describe, QueryResult.parser()).getLease().getRemainingSeconds())
         .isEqualTo(10);
@@ -218,7 +218,7 @@ final class RebuildTest {
 
   @Test
   void metaHasTheNewFilesLayoutAndTheOldUsersAndNothingElse() throws IOException {
-    LoggedCluster old = LoggedCluster.of(3);
+    RecordedCluster old = RecordedCluster.of(3);
     ByteString access =
         AccessTable.newBuilder()
             .setEnabled(true)
@@ -228,7 +228,7 @@ final class RebuildTest {
     put(old.group(META), StateKeys.ACCESS, access);
     put(old.group(META), StateKeys.MOVES + 1, ByteString.EMPTY);
     put(old.group(META), "backup/writer", ByteString.EMPTY);
-    LoggedCluster restored = old.restore(2, at(LATER));
+    RecordedCluster restored = old.restore(2, at(LATER));
 
     long floor = LATER * 1_000;
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
@@ -248,14 +248,14 @@ final class RebuildTest {
 
   @Test
   void aKeyspaceWithoutAPlaceOrAGroupThatIsAbsentIsRefused() throws IOException {
-    Workspace workspace = LoggedCluster.workspace();
-    List<Replay> old = LoggedCluster.of(2).replay(workspace);
+    Workspace workspace = RecordedCluster.workspace();
+    List<Replay> old = RecordedCluster.of(2).replay(workspace);
     assertThatThrownBy(
-            () -> LoggedCluster.restore(old.subList(1, old.size()), workspace, 2, at(LATER)))
+            () -> RecordedCluster.restore(old.subList(1, old.size()), workspace, 2, at(LATER)))
         .isInstanceOf(RestoreRefusedException.class)
         .hasMessageContaining("no group has the keys of");
     old.add(new Replay(workspace, 7, "jobs", GroupKind.GROUP_KIND_MVCC));
-    assertThatThrownBy(() -> LoggedCluster.restore(old, workspace, 2, at(LATER)))
+    assertThatThrownBy(() -> RecordedCluster.restore(old, workspace, 2, at(LATER)))
         .isInstanceOf(RestoreRefusedException.class)
         .hasMessageContaining("the keyspace jobs");
   }
@@ -263,8 +263,8 @@ final class RebuildTest {
   @ParameterizedTest
   @ValueSource(ints = {1, ETCD})
   void anUnknownCommandOfANodeEndsTheReplayAndOneOfAClientDoesNot(int id) throws IOException {
-    LoggedGroup group = LoggedCluster.of(1).group(id);
-    Replay replay = group.replay(LoggedCluster.workspace(), 1);
+    RecordedGroup group = RecordedCluster.of(1).group(id);
+    Replay replay = group.replay(RecordedCluster.workspace(), 1);
     List<byte[]> unknown = List.of(new byte[] {(byte) 0xc0, 0x0c, 1}); // field 200
     replay.apply(List.of(new CommittedEntry(2, 1, START_MILLIS + 1, true, unknown)));
     assertThatThrownBy(() -> replay.requireHash(group.machine.stateHash()))

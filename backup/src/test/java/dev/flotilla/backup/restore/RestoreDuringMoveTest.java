@@ -1,6 +1,6 @@
 package dev.flotilla.backup.restore;
 
-import static dev.flotilla.backup.restore.LoggedCluster.START_MILLIS;
+import static dev.flotilla.backup.restore.RecordedCluster.START_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,13 +35,13 @@ final class RestoreDuringMoveTest {
   /** The lengths of both logs after a step, and how many keys had been written. */
   private record Moment(int first, int second, int keys) {}
 
-  private final LoggedGroup first;
-  private final LoggedGroup second;
+  private final RecordedGroup first;
+  private final RecordedGroup second;
   private final List<Moment> moments = new ArrayList<>();
   private int keys;
 
   RestoreDuringMoveTest() throws IOException {
-    LoggedCluster cluster = LoggedCluster.of(2);
+    RecordedCluster cluster = RecordedCluster.of(2);
     first = cluster.ownerOf("s");
     second = cluster.group(3 - first.layout.getId());
     write(first);
@@ -57,7 +57,7 @@ final class RestoreDuringMoveTest {
     move(3, second, first);
   }
 
-  private void move(long id, LoggedGroup source, LoggedGroup target) {
+  private void move(long id, RecordedGroup source, RecordedGroup target) {
     copy(id, source, target);
     step(id, source, MoveCommand.newBuilder().setRelease(Release.newBuilder().setEpoch(id)));
     step(id, target, MoveCommand.newBuilder().setActivate(Activate.newBuilder().setEpoch(id)));
@@ -65,14 +65,14 @@ final class RestoreDuringMoveTest {
     trim(id, source);
   }
 
-  private void copy(long id, LoggedGroup source, LoggedGroup target) {
+  private void copy(long id, RecordedGroup source, RecordedGroup target) {
     copyPage(id, 1, source, target);
     write(source);
     step(id, source, MoveCommand.newBuilder().setFreeze(Freeze.newBuilder().addSlots(SLOT)));
     assertThat(copyPage(id, 2, source, target).hasSeal()).isTrue();
   }
 
-  private Page copyPage(long id, int number, LoggedGroup source, LoggedGroup target) {
+  private Page copyPage(long id, int number, RecordedGroup source, RecordedGroup target) {
     Export.Builder export = Export.newBuilder().addSlots(SLOT).setPage(number).setMaxBytes(1 << 20);
     Page page =
         source
@@ -86,7 +86,7 @@ final class RestoreDuringMoveTest {
     return page;
   }
 
-  private void trim(long id, LoggedGroup group) {
+  private void trim(long id, RecordedGroup group) {
     MoveCommand.Builder trim = MoveCommand.newBuilder().setTrim(Trim.newBuilder().setMaxRecords(4));
     boolean trimmed = false;
     while (!trimmed) {
@@ -94,24 +94,25 @@ final class RestoreDuringMoveTest {
     }
   }
 
-  private MoveResult step(long id, LoggedGroup group, MoveCommand.Builder step) {
+  private MoveResult step(long id, RecordedGroup group, MoveCommand.Builder step) {
     MoveResult result = group.executeOwn(step.setMoveId(id), MoveResult.parser());
     assertThat(result.getStatus()).isEqualTo(MoveStatus.MOVE_STATUS_OK);
     moments.add(new Moment(first.log.size(), second.log.size(), keys));
     return result;
   }
 
-  private void write(LoggedGroup group) {
-    group.put(LoggedGroup.putting("{s}" + ++keys, "value"));
+  private void write(RecordedGroup group) {
+    group.put(RecordedGroup.putting("{s}" + ++keys, "value"));
     moments.add(new Moment(first.log.size(), second.log.size(), keys));
   }
 
   /** Two new groups, so that files are reused where they can be. */
   private SortedMap<String, KeyInfo> restore(int ofFirst, int ofSecond) throws IOException {
-    Workspace workspace = LoggedCluster.workspace();
+    Workspace workspace = RecordedCluster.workspace();
     List<Replay> old =
         List.of(first.replay(workspace, ofFirst), second.replay(workspace, ofSecond));
-    return LoggedCluster.restore(old, workspace, 2, LoggedCluster.at(START_MILLIS + 1)).content();
+    return RecordedCluster.restore(old, workspace, 2, RecordedCluster.at(START_MILLIS + 1))
+        .content();
   }
 
   private static void assertHasKeys(Map<String, KeyInfo> content, int keys) {

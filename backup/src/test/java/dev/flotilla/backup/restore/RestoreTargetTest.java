@@ -1,7 +1,7 @@
 package dev.flotilla.backup.restore;
 
-import static dev.flotilla.backup.restore.LoggedCluster.META;
-import static dev.flotilla.backup.restore.LoggedCluster.START_MILLIS;
+import static dev.flotilla.backup.restore.RecordedCluster.META;
+import static dev.flotilla.backup.restore.RecordedCluster.START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 
 /** The command's calls, to nodes that store real {@link Seeds} and have no replicas. */
 final class RestoreTargetTest {
-  private static final ClusterState FOUNDED = LoggedCluster.genesis(2).state();
+  private static final ClusterState FOUNDED = RecordedCluster.genesis(2).state();
   private static final List<SeedFiles> FIRST = seeds(START_MILLIS + 1);
   private static final List<SeedFiles> SECOND = seeds(START_MILLIS + 2);
 
@@ -41,12 +41,12 @@ final class RestoreTargetTest {
   private int callsLeft = Integer.MAX_VALUE;
 
   private static List<SeedFiles> seeds(long nowMillis) {
-    Workspace workspace = LoggedCluster.workspace();
+    Workspace workspace = RecordedCluster.workspace();
     try {
       return Rebuild.of(
-              LoggedCluster.of(2).replay(workspace),
+              RecordedCluster.of(2).replay(workspace),
               FOUNDED,
-              LoggedCluster.at(nowMillis),
+              RecordedCluster.at(nowMillis),
               workspace,
               ProgressMeter.silent())
           .seeds(workspace, "a test");

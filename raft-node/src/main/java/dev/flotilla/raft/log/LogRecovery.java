@@ -26,7 +26,7 @@ final class LogRecovery {
   private final Disk disk;
   private final String directory;
   private final LogIdentity identity;
-  private final Replay replay = new Replay();
+  private final LogReplay replay = new LogReplay();
   private final List<SegmentScanner> scanners = new ArrayList<>();
   private final List<Segment> kept = new ArrayList<>();
 
@@ -67,7 +67,7 @@ final class LogRecovery {
   }
 
   /** The state of all groups, without the held records. */
-  Replay replay() {
+  LogReplay replay() {
     return replay;
   }
 

@@ -46,7 +46,7 @@ public final class LogRepair implements AutoCloseable {
   /** Positions in {@code scanners} of the segments with a valid header. */
   private final SortedSet<Integer> validHeaders = new TreeSet<>();
 
-  private final List<Replay> runs = new ArrayList<>();
+  private final List<LogReplay> runs = new ArrayList<>();
   private boolean endReached;
 
   private final SortedMap<Integer, GroupState> intact = new TreeMap<>();
@@ -222,7 +222,7 @@ public final class LogRepair implements AutoCloseable {
 
   /** Follows the run that begins with this segment; returns where to look for the next one. */
   private int run(int from, Batch firstOfRun) throws IOException {
-    Replay replay = new Replay();
+    LogReplay replay = new LogReplay();
     runs.add(replay);
     long nextBatch = firstOfRun.number();
     int previousCrc = firstOfRun.previousCrc();
@@ -263,7 +263,7 @@ public final class LogRepair implements AutoCloseable {
     }
   }
 
-  private static boolean apply(Replay replay, Segment segment, Batch batch) {
+  private static boolean apply(LogReplay replay, Segment segment, Batch batch) {
     try {
       for (LogRecovery.HeldRecord record : LogRecovery.records(segment, batch)) {
         replay.apply(record.record(), record.path(), record.location());
@@ -286,7 +286,7 @@ public final class LogRepair implements AutoCloseable {
   }
 
   /** Whether the last checkpoint is complete: only then are all groups known. */
-  private static boolean hasCompleteCheckpoint(Replay replay) {
+  private static boolean hasCompleteCheckpoint(LogReplay replay) {
     try {
       replay.finishCheckpoint();
       return true;
@@ -315,13 +315,13 @@ public final class LogRepair implements AutoCloseable {
       }
       return;
     }
-    for (Replay run : runs) {
+    for (LogReplay run : runs) {
       run.groups().keySet().forEach(this::keepNewestComplete);
     }
   }
 
   private void keepNewestComplete(int group) {
-    for (Replay run : runs.reversed()) {
+    for (LogReplay run : runs.reversed()) {
       GroupState state = run.groups().get(group);
       if (state != null && isComplete(state)) {
         damaged.put(group, state);

@@ -98,7 +98,7 @@ public final class WriteAheadLog implements AutoCloseable {
       active =
           allocator.create(
               recovery.nextSequence(), Math.min(options.segmentBytes(), FIRST_ALLOCATION_BYTES));
-      Replay replay = recovery.replay();
+      LogReplay replay = recovery.replay();
       ReservedSpace reserved = new ReservedSpace(disk, directory, options, background);
       BatchWriter writer =
           new BatchWriter(options, active, recovery.nextBatch(), recovery.previousCrc(), reserved);

@@ -29,7 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A real state machine that executes one command per entry, and keeps its log. */
-final class LoggedGroup {
+final class RecordedGroup {
   final GroupLayout layout;
   final StateMachine machine;
   final List<CommittedEntry> log = new ArrayList<>();
@@ -38,7 +38,7 @@ final class LoggedGroup {
   /** The stamp of the next entries. */
   long millis;
 
-  LoggedGroup(GroupLayout layout, KvEngine engine, KvOptions options, long millis) {
+  RecordedGroup(GroupLayout layout, KvEngine engine, KvOptions options, long millis) {
     this.layout = layout;
     this.millis = millis;
     machine =

@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * deleted segments are marked absent. By the end, all of them must have been compacted, reset or
  * replaced.
  */
-final class Replay {
+final class LogReplay {
   private final SortedMap<Integer, GroupState> groups = new TreeMap<>();
   private final Set<Integer> checkpointed = new HashSet<>();
   private boolean sawCheckpoint;

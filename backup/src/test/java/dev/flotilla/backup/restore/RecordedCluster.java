@@ -33,15 +33,15 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /** The groups of a cluster without nodes: g1 and up, etcd and meta. */
-final class LoggedCluster {
+final class RecordedCluster {
   static final long START_MILLIS = 1_800_000_000_000L;
   static final int ETCD = 1_001;
   static final int META = 1_002;
 
   final ClusterState founded;
-  final SortedMap<Integer, LoggedGroup> groups = new TreeMap<>();
+  final SortedMap<Integer, RecordedGroup> groups = new TreeMap<>();
 
-  private LoggedCluster(ClusterState founded) {
+  private RecordedCluster(ClusterState founded) {
     this.founded = founded;
   }
 
@@ -65,15 +65,15 @@ final class LoggedCluster {
             .toList());
   }
 
-  static LoggedCluster of(int kvGroups) throws IOException {
+  static RecordedCluster of(int kvGroups) throws IOException {
     Genesis genesis = genesis(kvGroups);
-    LoggedCluster cluster = new LoggedCluster(genesis.state());
+    RecordedCluster cluster = new RecordedCluster(genesis.state());
     Workspace workspace = workspace();
     for (GroupLayout group : cluster.founded.groups().values()) {
       int id = group.getId();
       cluster.groups.put(
           id,
-          new LoggedGroup(
+          new RecordedGroup(
               group,
               workspace.newEngine("g" + id),
               new KvOptions(1, cluster.founded.slots().ranges(id)),
@@ -89,22 +89,22 @@ final class LoggedCluster {
     return Workspace.inMemory(new SimulatedDisk());
   }
 
-  LoggedGroup group(int id) {
+  RecordedGroup group(int id) {
     return Objects.requireNonNull(groups.get(id));
   }
 
-  LoggedGroup ownerOf(String key) {
+  RecordedGroup ownerOf(String key) {
     return group(founded.slots().groupOf(Slots.of(key.getBytes(UTF_8))));
   }
 
   long put(String key, String value) {
-    return ownerOf(key).put(LoggedGroup.putting(key, value));
+    return ownerOf(key).put(RecordedGroup.putting(key, value));
   }
 
   /** The sharded keys with their values, revisions and deadlines. */
   SortedMap<String, KeyInfo> content() {
     SortedMap<String, KeyInfo> content = new TreeMap<>();
-    for (LoggedGroup group : groups.headMap(ETCD).values()) {
+    for (RecordedGroup group : groups.headMap(ETCD).values()) {
       for (KeyInfo key : group.keys()) {
         assertThat(content.put(key.getKey().toStringUtf8(), key)).isNull();
       }
@@ -115,7 +115,7 @@ final class LoggedCluster {
   /** Every group, up to its last entry. */
   List<Replay> replay(Workspace workspace) throws IOException {
     List<Replay> replays = new ArrayList<>();
-    for (LoggedGroup group : groups.values()) {
+    for (RecordedGroup group : groups.values()) {
       replays.add(group.replay(workspace, group.log.size()));
       replays.getLast().requireHash(group.machine.stateHash());
     }
@@ -126,24 +126,24 @@ final class LoggedCluster {
     return new Rebuild.Options(nowMillis * 1_000, START_MILLIS, 0, false, nowMillis);
   }
 
-  LoggedCluster restore(int kvGroups, Rebuild.Options options) throws IOException {
+  RecordedCluster restore(int kvGroups, Rebuild.Options options) throws IOException {
     Workspace workspace = workspace();
     return restore(replay(workspace), workspace, kvGroups, options);
   }
 
   /** Goes through the checkpoints, as nodes do, and audits the groups. */
-  static LoggedCluster restore(
+  static RecordedCluster restore(
       List<Replay> old, Workspace workspace, int kvGroups, Rebuild.Options options)
       throws IOException {
-    LoggedCluster cluster = new LoggedCluster(genesis(kvGroups).state());
+    RecordedCluster cluster = new RecordedCluster(genesis(kvGroups).state());
     try (RestoredCluster built =
         Rebuild.of(old, cluster.founded, options, workspace, ProgressMeter.silent())) {
       for (var seed : built.seeds(workspace, "a test")) {
         int id = seed.seed().getGroup();
         var engine = workspace.newEngine("running/" + id);
         engine.install(seed.folder());
-        LoggedGroup group =
-            new LoggedGroup(
+        RecordedGroup group =
+            new RecordedGroup(
                 Objects.requireNonNull(cluster.founded.groups().get(id)),
                 engine,
                 KvOptions.unassigned(),
