@@ -25,6 +25,12 @@ public final class HealthReporter {
   private static final int NEIGHBOURS = 2;
   private static final int MAX_BALANCERS = 64;
 
+  /** A node with fewer requests and fsyncs in a window is idle: no client waits for its verdict. */
+  private static final int IDLE_OPERATIONS = 20;
+
+  /** An idle node sends heartbeats on one of this many timers. */
+  private static final int IDLE_BEATS = 3;
+
   /** The percentile leaves out at least this many fsyncs, because few say little. */
   private static final int FSYNC_OUTLIERS = 3;
 
@@ -56,6 +62,7 @@ public final class HealthReporter {
   private long runNanos;
 
   private long balancerDueRunNanos;
+  private long beats;
 
   public HealthReporter(
       int self,
@@ -76,8 +83,7 @@ public final class HealthReporter {
 
   public synchronized void start() {
     // After a loss it takes more heartbeats to tell a bad network from bad luck.
-    boolean hasLosses = sender.reports().stream().anyMatch(link -> link.getLost() > 0);
-    long mean = hasLosses ? settings.intervalNanos() / 10 : settings.intervalNanos() * 2 / 5;
+    long mean = hasLosses() ? settings.intervalNanos() / 10 : settings.intervalNanos() * 2 / 5;
     // With a fixed period the timer could always miss a periodic pause.
     long delay = mean / 2 + environment.random().nextLong(mean);
     long due = now() + delay;
@@ -100,7 +106,18 @@ public final class HealthReporter {
     start();
     state.get().ifPresent(this::findNeighbours);
     sender.collect(neighbours, ranNanos);
-    sender.send(_ -> LinkHeartbeat.getDefaultInstance());
+    if (++beats % IDLE_BEATS == 0 || hasLosses() || !isIdle()) {
+      sender.send(_ -> LinkHeartbeat.getDefaultInstance());
+    }
+  }
+
+  private boolean hasLosses() {
+    return sender.reports().stream().anyMatch(link -> link.getLost() > 0);
+  }
+
+  private boolean isIdle() {
+    long[] growth = recent.growth();
+    return growth[REQUESTS] + Arrays.stream(growth, FSYNCS, growth.length).sum() < IDLE_OPERATIONS;
   }
 
   private long[] read() {

@@ -57,6 +57,17 @@ final class HealthMonitorTest {
   }
 
   @Test
+  void anIdleNodeSendsFewerHeartbeatsAndStillFindsLosses() {
+    scene.counters.values().forEach(counters -> counters.idle = true);
+    assertNothingIsWrittenFor(ofSeconds(25));
+    assertThat(scene.reporters.get(1).report().getLinksList())
+        .hasSize(2)
+        .allSatisfy(link -> assertThat(link.getAnswered()).isBetween(12, 20));
+    scene.losePacketsOf(0.05, 1);
+    assertThat(untilDegraded(1)).isLessThan(ofSeconds(90));
+  }
+
+  @Test
   void longPausesCountByTheirLength() {
     long period = 2_500 * MILLIS;
     scene.pauses.put(2, nanos -> Math.max(nanos, nanos - nanos % period + 1_400 * MILLIS));

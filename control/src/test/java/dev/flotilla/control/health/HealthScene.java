@@ -230,6 +230,8 @@ final class HealthScene {
   static final class FixedCounters implements NodeCounters {
     final long[] fsyncs = new long[Long.SIZE];
     long gcNanos;
+    boolean idle;
+    private long requests;
 
     @Override
     public long gcNanos() {
@@ -243,7 +245,8 @@ final class HealthScene {
 
     @Override
     public long requests() {
-      return 0;
+      requests += idle ? 0 : 10;
+      return requests;
     }
 
     @Override
