@@ -171,7 +171,7 @@ public final class SuiteSecurity {
     return new Network(1).with(ON ? credentials("client-tests") : null);
   }
 
-  static Network adminNetwork() {
+  public static Network adminNetwork() {
     return new Network(1).with(ON ? credentials(ProcessCredentials.ADMIN) : null);
   }
 

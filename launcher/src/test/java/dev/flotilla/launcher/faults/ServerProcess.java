@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One node or balancer as a child of ours. It ends by itself when we do, however we do: it holds
- * the read end of a pipe of ours.
+ * the read end of a pipe of ours. A backup agent has no such option, and needs a wrapper for it.
  */
 final class ServerProcess {
   private final String name;
@@ -61,7 +61,9 @@ final class ServerProcess {
     }
     command.add(script().toString());
     command.addAll(arguments);
-    command.add("--supervised");
+    if (!arguments.getFirst().equals("backup")) {
+      command.add("--supervised");
+    }
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().put("FLOTILLA_PREPARED", "1");
     builder.environment().put("FLOTILLA_START_CACHE", "off");
