@@ -118,7 +118,9 @@ public final class BackupRecords {
     return new TreeMap<>(record.getTargetsMap())
         .entrySet().stream()
             .filter(target -> target.getValue().getWriter().getExpiresAtMillis() <= nowMillis)
-            .min(Comparator.comparing(target -> target.getValue().getWriter().getExpiresAtMillis()))
+            .min(
+                Comparator.comparingLong(
+                    target -> target.getValue().getWriter().getExpiresAtMillis()))
             .map(Map.Entry::getKey)
             .orElseThrow(
                 () -> new NotTheWriterException(MAX_TARGETS + " other targets are being written"));

@@ -140,11 +140,11 @@ final class SourceNodes implements AutoCloseable {
               .withDeadlineAfter(SURVEY)
               .layout(LayoutRequest.getDefaultInstance());
       if (!layout.getClusterId().equals(clusterId)) {
-        String other = "%s belongs to the cluster %s, not %s";
         return new Reply(
             null,
             Status.FAILED_PRECONDITION.withDescription(
-                other.formatted(address, layout.getClusterId(), clusterId)));
+                "%s belongs to the cluster %s, not %s"
+                    .formatted(address, layout.getClusterId(), clusterId)));
       }
       StatusRequest request =
           StatusRequest.newBuilder()

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.client.FlotillaClient;
@@ -21,7 +22,6 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.launcher.SuiteAdmin;
 import dev.flotilla.launcher.SuiteSecurity;
-import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
@@ -31,7 +31,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -56,7 +55,7 @@ final class BackupChainIT {
 
   @TempDir private Path temp;
 
-  private final Network network = SuiteSecurity.adminNetwork();
+  private Network network;
   private SkewedCluster cluster;
   private ClusterSource source;
   private FlotillaClient client;
@@ -69,9 +68,10 @@ final class BackupChainIT {
     Path storage = Files.createDirectory(temp.resolve("storage"));
     mount(storage);
     try (SkewedCluster nodes = new SkewedCluster(temp.resolve("cluster"));
-        network;
-        ClusterSource view = new GrpcClusterSource("chain", nodes.addresses(), network)) {
+        Network connections = SuiteSecurity.adminNetwork();
+        ClusterSource view = new GrpcClusterSource("chain", nodes.addresses(), connections)) {
       cluster = nodes;
+      network = connections;
       source = view;
       try {
         run(storage);
@@ -79,7 +79,9 @@ final class BackupChainIT {
         throw new AssertionError(e + "\n" + nodes.printed(), e);
       }
     }
-    check(new Archive(new ObjectStore(new FolderTarget(target()), null), ParallelWork.SERIAL), figures);
+    check(
+        new Archive(new ObjectStore(new FolderTarget(target()), null), ParallelWork.SERIAL),
+        figures);
   }
 
   private Path target() {
@@ -96,13 +98,13 @@ final class BackupChainIT {
 
   private void run(Path storage) throws Exception {
     List.of(1, 2, 3).forEach(cluster::start);
-    await("a first cut", () -> source.cut().getGroupsCount() == 4);
+    await("a first cut", () -> source.cut().getGroupsCount() == 5);
     agent = cluster.agent(target());
     agent.start();
     try (FlotillaClient connected =
             SuiteSecurity.client(cluster.addresses().toArray(String[]::new)).connect();
         ChainWriter writer = new ChainWriter(connected, source)) {
-      client = connected;
+      client = connected.withTimeout(PATIENCE);
       chain = writer;
       awaitRestorable("the first backup");
 
@@ -121,7 +123,6 @@ final class BackupChainIT {
   }
 
   private static void await(String what, Callable<Boolean> condition) {
-    System.out.println(Instant.now() + " waiting for " + what);
     Awaitility.await(what)
         .atMost(PATIENCE)
         .pollDelay(Duration.ZERO)
@@ -145,7 +146,6 @@ final class BackupChainIT {
         () -> chain.acknowledgedBefore(progress().getRestorableMillis()) >= wanted);
   }
 
-  /** The two groups' clocks are an hour apart. */
   private void moveSlots(int weightOfG1) throws IOException {
     try (MetaConnection meta = new MetaConnection(FileLayout.of(cluster.config), network);
         GrpcClusterAdmin admin = new GrpcClusterAdmin(network)) {
@@ -153,8 +153,10 @@ final class BackupChainIT {
       ClusterOperations operations =
           new ClusterOperations(store, new AdminNodeCalls(admin), System::currentTimeMillis);
       long epoch = source.layout().getEpoch();
-      // Refused while a node that has just started does not answer.
-      await("a new weight", () -> operations.setWeight("g1", weightOfG1, ChangeOptions.DEFAULT).join() != null);
+      // Repeated if meta changes its leader meanwhile.
+      await(
+          "a new weight",
+          () -> operations.setWeight("g1", weightOfG1, ChangeOptions.DEFAULT).join() != null);
       await(
           "the end of the moves",
           () -> {
@@ -182,7 +184,8 @@ final class BackupChainIT {
   private void overrunTheLog(Path storage) throws Exception {
     mount(Files.createFile(temp.resolve("no-folder")));
     writeBulk(SkewedCluster.WAL_BYTES / 4);
-    await("a spool", () -> cluster.metric(2, "backup_spooled_bytes") >= SkewedCluster.WAL_BYTES / 4);
+    await(
+        "a spool", () -> cluster.metric(2, "backup_spooled_bytes") >= SkewedCluster.WAL_BYTES / 16);
     ArchiveProgress before = progress();
     agent.signal("STOP");
     long end = SuiteAdmin.leader(cluster.view(), "g1").orElseThrow().replica().getLastIndex();
@@ -191,7 +194,10 @@ final class BackupChainIT {
         "every replica has compacted entries that the agent lacks",
         () -> {
           writeBulk(SkewedCluster.WAL_BYTES / 16);
-          return SuiteAdmin.replicas(cluster.view(), "g1").filter(it -> it.getFirstIndex() > end + 50).count() == 3;
+          return SuiteAdmin.replicas(cluster.view(), "g1")
+                  .filter(it -> it.getFirstIndex() > end + 50)
+                  .count()
+              == 3;
         });
     for (int node = 1; node <= 3; node++) {
       int id = node;
@@ -228,14 +234,21 @@ final class BackupChainIT {
     int prefix = 0;
     for (ArchivedCut cut : cuts) {
       long label = cut.getMillis();
-      RestoredChain restored = RestoredChain.at(label, archive, temp.resolve("work"), chain.sent());
+      RestoredChain restored =
+          RestoredChain.at(
+              label,
+              archive.choose(new RestoreGoal.Time(label), List.of(generation)),
+              archive,
+              temp.resolve("work"),
+              chain.sent());
       assertThat(restored.numbers().cardinality())
           .as("writes of the cut %d, whose first gap is after %d", label, restored.prefix())
           .isEqualTo(restored.prefix());
       // The agent takes one cut at a time, so this one began after the label of the last.
       assertThat(restored.prefix())
           .as("the prefix of the cut %d", label)
-          .isBetween(Math.max(prefix, chain.acknowledgedBefore(previousLabel)), chain.sentBy(label));
+          .isBetween(
+              Math.max(prefix, chain.acknowledgedBefore(previousLabel)), chain.sentBy(label));
       prefix = restored.prefix();
       previousLabel = label;
       clockSpreadMillis = Math.max(clockSpreadMillis, restored.clockSpreadMillis());

@@ -6,14 +6,15 @@ import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.SourceException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * Writes 1, 2, 3, ..., each to a key of its own and after the answer to the last. Every third goes
- * to etcd's keyspace. Beside that it notes how far it was at times of {@code meta}, so that the
- * bounds of a cut can be checked without comparing clocks.
+ * to one of two keyspaces. Beside that it notes how far it was at times of {@code meta}, so that
+ * the bounds of a cut can be checked without comparing clocks.
  */
 final class ChainWriter implements AutoCloseable {
   /** Keeps the chain short enough to be read back for every cut. */
@@ -39,8 +40,13 @@ final class ChainWriter implements AutoCloseable {
     return "chain/" + number;
   }
 
-  static boolean isInKeyspace(int number) {
-    return number % 3 == 0;
+  /** Empty for a sharded key. */
+  static Optional<String> keyspaceOf(int number) {
+    return switch (number % 6) {
+      case 0 -> Optional.of("etcd");
+      case 3 -> Optional.of("jobs");
+      default -> Optional.empty();
+    };
   }
 
   private Thread repeat(Runnable step, Duration pause) {
@@ -55,10 +61,10 @@ final class ChainWriter implements AutoCloseable {
   private void write(FlotillaClient client) {
     int number = acknowledged.get() + 1;
     try {
-      var _ =
-          isInKeyspace(number)
-              ? client.keyspace().put(key(number), "" + number)
-              : client.put(key(number), "" + number);
+      keyspaceOf(number)
+          .ifPresentOrElse(
+              name -> client.keyspace(name).put(key(number), "" + number),
+              () -> client.put(key(number), "" + number));
       acknowledged.set(number);
     } catch (FlotillaException _) {
       // The same number is written again.

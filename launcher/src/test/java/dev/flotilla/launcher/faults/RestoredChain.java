@@ -2,7 +2,6 @@ package dev.flotilla.launcher.faults;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
-import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
@@ -20,12 +19,17 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.layout.FileLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * What a cut has of a {@link ChainWriter}'s writes, once it is replayed and rebuilt into one group.
@@ -33,14 +37,26 @@ import java.util.LongSummaryStatistics;
  * @param clockSpreadMillis between the times of the groups that were backed up
  */
 record RestoredChain(BitSet numbers, long clockSpreadMillis) {
+  private static final String ONE_GROUP =
+      """
+      cluster: restored
+      groups:
+        - {name: g1, nodes: [n1]}
+        - {name: etcd, id: 1001, kind: mvcc, nodes: [n1]}
+        - {name: jobs, id: 1003, kind: mvcc, nodes: [n1]}
+      nodes:
+        - {name: n1, grpc: "127.0.0.1:7001", http: "127.0.0.1:8081"}
+      balancer: {http: "127.0.0.1:8080"}
+      """;
 
   /**
    * @param sent the highest number that was ever sent
    */
-  static RestoredChain at(long label, Archive archive, Path folder, int sent) throws IOException {
-    RestorePoint point = archive.choose(new RestoreGoal.Time(label), (String) null);
+  static RestoredChain at(long label, RestorePoint point, Archive archive, Path folder, int sent)
+      throws IOException {
     ClusterState founded =
-        FileLayout.genesis(new LocalLayout(8080, 1, 1).config("restored", folder)).state();
+        FileLayout.genesis(ClusterYaml.parse("restored.yaml", ONE_GROUP, folder, Overrides.none()))
+            .state();
     Rebuild.Options options = new Rebuild.Options(1_000 * label, label, 0, false, 1);
     try (WorkFolder work = new WorkFolder(folder);
         ReplayedGroups old =
@@ -59,12 +75,17 @@ record RestoredChain(BitSet numbers, long clockSpreadMillis) {
   }
 
   private static BitSet numbers(RestoredCluster built, int sent) throws IOException {
-    StateMachine sharded = new KvStateMachine(group(built, "g1").engine(), KvOptions.unassigned(), 0);
-    StateMachine keyspace = new MvccStateMachine(group(built, "etcd").engine(), MvccSettings.DEFAULT);
+    StateMachine sharded =
+        new KvStateMachine(group(built, "g1").engine(), KvOptions.unassigned(), 0);
+    Map<String, StateMachine> keyspaces = new HashMap<>();
+    for (String name : List.of("etcd", "jobs")) {
+      keyspaces.put(name, new MvccStateMachine(group(built, name).engine(), MvccSettings.DEFAULT));
+    }
     BitSet numbers = new BitSet();
     for (int number = 1; number <= sent; number++) {
       ByteString key = ByteString.copyFromUtf8(ChainWriter.key(number));
-      ByteString value = ChainWriter.isInKeyspace(number) ? range(keyspace, key) : get(sharded, key);
+      Optional<StateMachine> keyspace = ChainWriter.keyspaceOf(number).map(keyspaces::get);
+      ByteString value = keyspace.isPresent() ? range(keyspace.get(), key) : get(sharded, key);
       numbers.set(number, value.toStringUtf8().equals("" + number));
     }
     return numbers;
@@ -78,7 +99,8 @@ record RestoredChain(BitSet numbers, long clockSpreadMillis) {
   }
 
   private static ByteString get(StateMachine machine, ByteString key) throws IOException {
-    Query query = Query.newBuilder().setGet(Get.newBuilder().setKey(key).setMaxValueBytes(16)).build();
+    Query query =
+        Query.newBuilder().setGet(Get.newBuilder().setKey(key).setMaxValueBytes(16)).build();
     return QueryResult.parseFrom(machine.query(query.toByteArray(), 0)).getValue();
   }
 

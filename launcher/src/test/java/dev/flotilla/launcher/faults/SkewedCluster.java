@@ -20,7 +20,8 @@ import org.awaitility.Awaitility;
 
 /**
  * Three node processes. The clock of n1 is an hour behind and that of n3 an hour ahead. A majority
- * would correct that, so each of the two has a group to itself: etcd and g2. The log is small.
+ * would correct that, so each of the two has a keyspace to itself: etcd and jobs. Slots move only
+ * between groups whose clocks agree, so g1 and g2 are on all nodes. The log is small.
  */
 final class SkewedCluster implements AutoCloseable {
   static final long WAL_BYTES = 2 << 20;
@@ -53,8 +54,9 @@ final class SkewedCluster implements AutoCloseable {
         data-dir: %s
         groups:
           - {name: g1, nodes: [n1, n2, n3]}
-          - {name: g2, nodes: [n3]}
+          - {name: g2, nodes: [n1, n2, n3]}
           - {name: etcd, id: 1001, kind: mvcc, nodes: [n1]}
+          - {name: jobs, id: 1003, kind: mvcc, nodes: [n3]}
         nodes:
         %sbalancer: {http: "127.0.0.1:%s"}
         limits: {segment-bytes: 256KiB, compact-bytes: 256KiB, keep-bytes: 64KiB, wal-bytes: %s}
@@ -77,11 +79,15 @@ final class SkewedCluster implements AutoCloseable {
             id == 2
                 ? Map.of()
                 : Map.of(
-                    "LD_PRELOAD", HostTools.fakeTime().orElseThrow().toString(),
-                    "FAKETIME", id == 1 ? "-3600" : "+3600",
-                    "FAKETIME_DONT_FAKE_MONOTONIC", "1",
+                    "LD_PRELOAD",
+                    HostTools.fakeTime().orElseThrow().toString(),
+                    "FAKETIME",
+                    id == 1 ? "-3600" : "+3600",
+                    "FAKETIME_DONT_FAKE_MONOTONIC",
+                    "1",
                     // With this correction, the timed waits of a JVM return at once.
-                    "FAKETIME_FORCE_MONOTONIC_FIX", "0"));
+                    "FAKETIME_FORCE_MONOTONIC_FIX",
+                    "0"));
   }
 
   void kill(int id) {
@@ -99,7 +105,7 @@ final class SkewedCluster implements AutoCloseable {
                 "run",
                 target.toString(),
                 "--cluster=" + file,
-                "--cut-every=500ms",
+                "--cut-every=1s",
                 "--spool=" + directory.resolve("spool"),
                 "--spool-limit=1MiB"),
             directory.resolve("agent.out"));
@@ -131,14 +137,17 @@ final class SkewedCluster implements AutoCloseable {
   double metric(int id, String name) {
     String page = admin.page(config.node(id).http().advertise().toString(), "/metrics").orElse("");
     Matcher sample = Pattern.compile("(?m)^flotilla_" + name + "\\{.*} (\\S+)$").matcher(page);
-    return sample.find() ? Double.parseDouble(sample.group(1).replace("Inf", "Infinity")) : Double.NaN;
+    return sample.find()
+        ? Double.parseDouble(sample.group(1).replace("Inf", "Infinity"))
+        : Double.NaN;
   }
 
   /** The end of what each process has printed. */
   String printed() {
     return processes.stream()
         .map(process -> {
-          String text = process.printed();
+          Path log = config.logDirectory().resolve(process.name() + ".log");
+          String text = (Files.exists(log) ? HostTools.read(log) : "") + process.printed();
           return "== " + process.name() + "\n" + text.substring(Math.max(0, text.length() - 3_000));
         })
         .collect(Collectors.joining("\n"));

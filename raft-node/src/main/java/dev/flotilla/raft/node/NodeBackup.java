@@ -169,7 +169,7 @@ final class NodeBackup implements BackupHandler {
     return onLoop(
             () -> {
               context.applier.submit(new ApplierWork.Visit<>(working(group).group, action, answer));
-              return answer;
+              return true;
             })
         .thenCompose(_ -> answer);
   }

@@ -90,8 +90,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     limited(
         reply,
         () ->
-            onFiles(() -> checkpoints.open(request))
-                .thenCompose(opening -> opening)
+            startOnFiles(() -> checkpoints.open(request))
                 .thenApply(opened -> {
                   node.audit(
                       caller,
@@ -200,9 +199,11 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   }
 
   private <T> CompletableFuture<T> onFiles(Callable<T> work) {
-    return CompletableFuture.supplyAsync(
-            () -> GrpcAnswers.started(() -> CompletableFuture.completedFuture(work.call())), files)
-        .thenCompose(result -> result);
+    return startOnFiles(() -> CompletableFuture.completedFuture(work.call()));
+  }
+
+  private <T> CompletableFuture<T> startOnFiles(Callable<CompletableFuture<T>> work) {
+    return CompletableFuture.completedFuture(work).thenComposeAsync(GrpcAnswers::started, files);
   }
 
   /** A call counts until its work is done and its answer is sent or dropped. */

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.operations.ChangeOptions;
@@ -18,18 +19,24 @@ import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.control.source.SourceException.Reason;
 import dev.flotilla.control.source.WriterLease;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Entry;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.CutGroup;
 import dev.flotilla.proto.source.v1.LogPage;
+import dev.flotilla.proto.source.v1.Writer;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.server.layout.LayoutFile;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -279,6 +286,42 @@ final class BackupSourceTest {
             .orElseThrow();
     assertThat(added.hasStateHash()).isTrue();
     assertThat(source.readLog(added.getGroup(), 1, PAGE).getEntriesList()).isNotEmpty();
+  }
+
+  @Test
+  void aLeaseRenewsItselfUntilItsRecordIsGone() throws Exception {
+    try (WriterLease lease = source.acquire("renewed", "test", Duration.ofSeconds(1))) {
+      long first = lease.record().getTargetsOrThrow("renewed").getWriter().getExpiresAtMillis();
+      soon().until(() -> writerOf("renewed").getExpiresAtMillis() > first);
+      meta.store().commit(new MetaTransaction().delete(BackupRecords.KEY)).join();
+      soon().untilAsserted(() -> assertFails(Reason.LEASE_LOST, "has passed", lease::check));
+    }
+  }
+
+  private static Writer writerOf(String target) throws SourceException {
+    return source.record().getRecord().getTargetsOrThrow(target).getWriter();
+  }
+
+  @Test
+  void beforeTheUpgradeIsFinalizedOnlyCheckpointsAreGiven() throws Exception {
+    setLevel(Levels.V0_2);
+    try {
+      assertFails(Reason.REFUSED, "upgrade finalize", source::cut);
+      assertFails(Reason.REFUSED, "upgrade finalize", () -> source.acquire("t", "n", PATIENCE));
+      source.checkpoint(metaId, 0).close();
+    } finally {
+      setLevel(Levels.V0_3);
+    }
+  }
+
+  private static void setLevel(int level) {
+    ClusterLevel record = ClusterLevel.newBuilder().setLevel(level).build();
+    meta.store().commit(new MetaTransaction().put(StateKeys.LEVEL, record.toByteString())).join();
+    soon().until(() -> nodes.keySet().stream().allMatch(node -> levelKnownTo(node) == level));
+  }
+
+  private static int levelKnownTo(int node) {
+    return LayoutFile.read(file.node(node).directory()).map(ClusterState::level).orElse(0);
   }
 
   @Test
