@@ -19,8 +19,10 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -121,6 +123,22 @@ final class BackupIT {
       assertThat(inJvm(ExitCode.FAILED, "backup", "verify", target.toString()).out())
           .contains(disk.relativize(object) + " is missing");
     }
+  }
+
+  @Test
+  void aSecondBackupSharesTheFilesOfTheFirst() {
+    byte[] random = new byte[200_000];
+    new Random(1).nextBytes(random);
+    String data = cluster.directory().toString();
+    inJvm(ExitCode.DONE, "set", "large", HexFormat.of().formatHex(random), "-c", data);
+    String[] create = {
+      "backup", "create", temp.resolve("twice").toString(), "-c", data, "-o", "json"
+    };
+    JsonNode first = Json.MAPPER.readTree(inJvm(ExitCode.DONE, create).out());
+    set("small");
+    JsonNode second = Json.MAPPER.readTree(inJvm(ExitCode.DONE, create).out());
+    assertThat(second.path("bytes").asLong()).isGreaterThan(random.length);
+    assertThat(second.path("sentBytes").asLong()).isLessThan(first.path("sentBytes").asLong() / 5);
   }
 
   private static void relink(Path link, Path to) throws IOException {
