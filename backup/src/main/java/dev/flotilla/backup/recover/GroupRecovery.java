@@ -8,6 +8,7 @@ import dev.flotilla.control.planner.NodeChoice;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.io.IOException;
 import java.time.Instant;
@@ -243,6 +244,10 @@ public record GroupRecovery(
         description.add(
             "The cluster removes %s. You promise not to start a removed node with its data."
                 .formatted(survey.names(removed)));
+      }
+      if (survey.state().level() < Levels.V0_3) {
+        // Finalizing first is impossible, because it needs every member.
+        description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
       }
       description.addAll(otherGroups(survey, group));
     }

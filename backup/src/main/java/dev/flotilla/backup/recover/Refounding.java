@@ -18,6 +18,7 @@ import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.proto.restore.v1.Seed;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.io.IOException;
 import java.time.Duration;
@@ -80,12 +81,17 @@ record Refounding(
     Founders seeded = new Founders(nodes);
     progress.begin(
         "sending %s to %s".formatted(group.getName(), survey.names(founders)), files.bytes());
-    seeded.stage(files, progress);
-
-    progress.begin("stopping the survivors", 0);
-    requireStillLost();
-    if (!isMeta()) {
-      fence();
+    try {
+      seeded.stage(files, progress);
+      progress.begin("stopping the survivors", 0);
+      requireStillLost();
+      if (!isMeta()) {
+        fence();
+      }
+    } catch (IOException | RecoveryRefused e) {
+      // There may be no repeat, and the seed is as large as the group.
+      DiskFiles.closeAfter(e, () -> seeded.discard(files.seed()));
+      throw e;
     }
     List<String> kept = new ArrayList<>();
     for (Map.Entry<Integer, ReplicaCopy> replica : replicas.entrySet()) {

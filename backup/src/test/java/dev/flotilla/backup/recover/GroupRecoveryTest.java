@@ -1,8 +1,8 @@
 package dev.flotilla.backup.recover;
 
-import static dev.flotilla.backup.recover.ModelCluster.META;
-import static dev.flotilla.backup.recover.ModelCluster.SOURCE;
-import static dev.flotilla.backup.recover.ModelCluster.TARGET;
+import static dev.flotilla.backup.recover.RecoveryScene.META;
+import static dev.flotilla.backup.recover.RecoveryScene.SOURCE;
+import static dev.flotilla.backup.recover.RecoveryScene.TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class GroupRecoveryTest {
-  private ModelCluster cluster = new ModelCluster();
+  private RecoveryScene cluster = new RecoveryScene();
   private ModelNodes nodes = new ModelNodes(cluster);
 
   GroupRecoveryTest() throws IOException {}
@@ -57,7 +57,7 @@ final class GroupRecoveryTest {
     assertThat(cluster.get("a")).isEqualTo("2");
     assertThat(cluster.put("a", "3").orElseThrow().revision())
         .isGreaterThan(revision)
-        .isGreaterThan(ModelCluster.START_MILLIS * 1_000);
+        .isGreaterThan(RecoveryScene.START_MILLIS * 1_000);
     assertThat(said)
         .contains(
             "The newest log is the replica on n1, up to entry 4 of term 1.",
@@ -166,7 +166,7 @@ final class GroupRecoveryTest {
       nodes.down.remove(2);
       assertThatThrownBy(plan::carryOut).hasMessageContaining("n2 answers");
     }
-    assertThat(nodes.changes).allMatch(change -> change.startsWith("seal"));
+    assertThat(nodes.changes).hasSize(6).allMatch(change -> change.matches("(seal|discard) .*"));
     assertThat(removedNodes()).isEmpty();
   }
 
@@ -175,7 +175,7 @@ final class GroupRecoveryTest {
   void aRunThatIsKilledBeforeAnyChangeIsFinishedByARepeat(int group) throws IOException {
     String name = group == META ? "meta" : "g1";
     for (int limit = 0; ; limit++) {
-      cluster = new ModelCluster();
+      cluster = new RecoveryScene();
       nodes = new ModelNodes(cluster);
       cluster.put("a", "1");
       cluster.write(new MetaTransaction().put("b", ByteString.copyFromUtf8("2")));

@@ -1,6 +1,6 @@
 package dev.flotilla.backup.recover;
 
-import static dev.flotilla.backup.recover.ModelCluster.META;
+import static dev.flotilla.backup.recover.RecoveryScene.META;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.progress.ProgressMeter;
@@ -38,7 +38,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** The nodes of a {@link ModelCluster}, as a recovery sees them. */
+/** The nodes of a {@link RecoveryScene}, as a recovery sees them. */
 final class ModelNodes implements RecoveryPorts {
 
   /** The recovery's process has ended. */
@@ -46,7 +46,7 @@ final class ModelNodes implements RecoveryPorts {
     private static final long serialVersionUID = 1;
   }
 
-  final ModelCluster cluster;
+  final RecoveryScene cluster;
   final SortedSet<Integer> down = new TreeSet<>();
 
   /** The calls that have changed something. */
@@ -65,7 +65,7 @@ final class ModelNodes implements RecoveryPorts {
 
   private long numbers;
 
-  ModelNodes(ModelCluster cluster) {
+  ModelNodes(RecoveryScene cluster) {
     this.cluster = cluster;
     histories.addAll(cluster.groups.values());
   }
@@ -130,7 +130,7 @@ final class ModelNodes implements RecoveryPorts {
   public SortedMap<Integer, String> addresses() {
     // The others are found through these.
     SortedMap<Integer, String> addresses = new TreeMap<>();
-    IntStream.of(1, 2, 4, 6).forEach(node -> addresses.put(node, ModelCluster.address(node)));
+    IntStream.of(1, 2, 4, 6).forEach(node -> addresses.put(node, RecoveryScene.address(node)));
     return addresses;
   }
 

@@ -1,11 +1,11 @@
 package dev.flotilla.backup.recover;
 
-import static dev.flotilla.backup.recover.ModelCluster.META;
-import static dev.flotilla.backup.recover.ModelCluster.SOURCE;
-import static dev.flotilla.backup.recover.ModelCluster.TARGET;
+import static dev.flotilla.backup.recover.RecoveryScene.META;
+import static dev.flotilla.backup.recover.RecoveryScene.SOURCE;
+import static dev.flotilla.backup.recover.RecoveryScene.TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.backup.recover.ModelCluster.Written;
+import dev.flotilla.backup.recover.RecoveryScene.Written;
 import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
@@ -40,7 +40,7 @@ final class RecoveryDuringMovesTest {
 
   /** A move that has made some steps. Each key is written before it, and after each step. */
   private static final class Scene {
-    final ModelCluster cluster = new ModelCluster();
+    final RecoveryScene cluster = new RecoveryScene();
     final ModelNodes nodes = new ModelNodes(cluster);
     final List<String> keys = new ArrayList<>();
     final List<Written> writes = new ArrayList<>();
@@ -72,8 +72,8 @@ final class RecoveryDuringMovesTest {
     private List<String> keysOf(int group) {
       return IntStream.range(0, 400)
           .mapToObj(i -> "k" + i)
-          .filter(key -> ModelCluster.WANTED.groupOf(ModelCluster.slotOf(key)) == group)
-          .sorted((a, b) -> ModelCluster.slotOf(a) - ModelCluster.slotOf(b))
+          .filter(key -> RecoveryScene.WANTED.groupOf(RecoveryScene.slotOf(key)) == group)
+          .sorted((a, b) -> RecoveryScene.slotOf(a) - RecoveryScene.slotOf(b))
           .toList();
     }
 
@@ -108,6 +108,12 @@ final class RecoveryDuringMovesTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  @Test
+  void theStepsCoverAWholeMove() {
+    assertThat(DECISION).isBetween(5, 7);
+    assertThat(STEPS_OF_A_MOVE - DECISION).isBetween(4, 5);
   }
 
   static Stream<List<Integer>> losses() {
@@ -255,7 +261,7 @@ final class RecoveryDuringMovesTest {
   void aMetaThatServesButHasForgottenAMoveIsCorrectedWithoutAStop() throws IOException {
     for (int step = 2; step <= STEPS_OF_A_MOVE; step++) {
       Scene scene = new Scene(step);
-      ModelCluster cluster = scene.cluster;
+      RecoveryScene cluster = scene.cluster;
       ClusterState before = cluster.states.get(1);
       cluster.stopMover();
       cluster.write(

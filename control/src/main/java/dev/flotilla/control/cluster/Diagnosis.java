@@ -38,6 +38,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
   /** An election that takes longer is considered stuck. */
   static final long ELECTION_MILLIS = 5_000;
 
+  /** A recovery may lose writes, so it is not suggested while nodes are only restarting. */
+  private static final long OUTAGE_MILLIS = 60_000;
+
   /** A move takes seconds. One that has run or failed for this long is considered stuck. */
   static final long STUCK_MOVE_SECONDS = 60;
 
@@ -203,26 +206,34 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .filter(
                   member -> member.state() == State.UNREACHABLE || member.state() == State.FAILED)
               .toList();
+      List<String> down =
+          stopped.stream()
+              .filter(member -> member.state() == State.UNREACHABLE)
+              .map(member -> member.node().name())
+              .toList();
+      String recover =
+          "flotilla recover "
+              + group.name()
+              + (down.isEmpty() ? "" : " --lost " + String.join(",", down))
+              + " --dry-run";
       if (stopped.size() < lacking) {
         add(
             group,
             "too few voters hold its data",
-            "if they lost it, keep every disk as it is",
-            List.of(),
+            "if they lost it, keep every disk as it is, and see flotilla recover",
+            List.of(recover),
             Runbook.NO_LEADER);
         return;
       }
       stopped.forEach(member -> named.add(member.node().id()));
-      add(
-          group,
-          group.answeringVoters(),
-          start(stopped, lacking),
-          stopped.stream()
-              .filter(member -> member.state() == State.UNREACHABLE)
-              .limit(lacking)
-              .map(member -> "flotilla node " + member.node().name())
-              .toList(),
-          Runbook.NO_LEADER);
+      String remedy = start(stopped, lacking);
+      List<String> commands = new ArrayList<>();
+      down.stream().limit(lacking).forEach(node -> commands.add("flotilla node " + node));
+      if (!down.isEmpty() && view.atMillis() - group.sinceMillis() >= OUTAGE_MILLIS) {
+        remedy += ", or if that data is lost for good, see flotilla recover";
+        commands.add(recover);
+      }
+      add(group, group.answeringVoters(), remedy, commands, Runbook.NO_LEADER);
     }
 
     /** As in {@code start n2 or n4}; a failed replica needs a restart of its node. */

@@ -134,6 +134,21 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aRecoveryIsSuggestedOnlyWhenAMajorityHasBeenMissingForAMinute() {
+    group(1, 16_384, 1, 2, 3);
+    leads = false;
+    answer(1);
+    assertThat(texts()).containsExactly("g1: 1 of 3 voters answers; start n2 or n3");
+
+    atMillis += 60_000;
+    Finding finding = diagnosis().findings().getFirst();
+    assertThat(finding.remedy())
+        .isEqualTo("start n2 or n3, or if that data is lost for good, see flotilla recover");
+    assertThat(finding.commands())
+        .containsExactly("flotilla node n2", "flotilla recover g1 --lost n2,n3 --dry-run");
+  }
+
+  @Test
   void aLostQuorumNamesTheNodesToStartAndTheShareOfKeys() {
     group(1, 4_096, 1, 2, 4);
     group(2, 12_288, 1, 3, 5);
@@ -268,7 +283,8 @@ final class DiagnosisTest {
           .setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_REPLACED);
     }
     assertThat(texts().getFirst())
-        .isEqualTo("g1: too few voters hold its data; if they lost it, keep every disk as it is");
+        .isEqualTo(
+            "g1: too few voters hold its data; if they lost it, keep every disk as it is, and see flotilla recover");
   }
 
   @Test

@@ -63,7 +63,7 @@ import org.jspecify.annotations.Nullable;
  * Real state machines and a real mover on manual time. g1 is on n1 to n3 and has all slots, g2 on
  * n4 to n6, and meta on n7 to n9.
  */
-final class ModelCluster implements GroupCalls, StateStore {
+final class RecoveryScene implements GroupCalls, StateStore {
   static final int SOURCE = 1;
   static final int TARGET = 2;
   static final int META = 3;
@@ -79,7 +79,7 @@ final class ModelCluster implements GroupCalls, StateStore {
   /** So that the slots of g2 take two moves under load. */
   private static final MoveSettings MOVES =
       new MoveSettings(
-          1_600, 1 << 20, 4, 1 << 10, 1 << 10, 1_000, 1 << 30, 1 << 20, Duration.ofSeconds(10));
+          1_600, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, 1 << 20, Duration.ofSeconds(10));
 
   /** The newest history of each group. */
   final SortedMap<Integer, ModelGroup> groups = new TreeMap<>();
@@ -98,7 +98,7 @@ final class ModelCluster implements GroupCalls, StateStore {
   private long numbers;
   private @Nullable Mover mover;
 
-  ModelCluster() throws IOException {
+  RecoveryScene() throws IOException {
     List<GroupView> views =
         List.of(
             new GroupView(SOURCE, "g1", GroupKind.KV, members(SOURCE)),
@@ -109,7 +109,7 @@ final class ModelCluster implements GroupCalls, StateStore {
             new Layout("test", FIRST, views),
             RING,
             KvSettings.DEFAULT.toProto(),
-            IntStream.rangeClosed(1, 9).mapToObj(ModelCluster::node).toList());
+            IntStream.rangeClosed(1, 9).mapToObj(RecoveryScene::node).toList());
     for (int id = 1; id <= META; id++) {
       KvOptions options = new KvOptions(1, FIRST.ranges(id), KvSettings.DEFAULT);
       ModelGroup group =
