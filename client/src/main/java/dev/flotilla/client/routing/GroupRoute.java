@@ -4,6 +4,7 @@ import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Router state of one group. */
@@ -28,6 +29,7 @@ final class GroupRoute {
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong inFlightBytes = new AtomicLong();
   private final AtomicInteger staleTurn = new AtomicInteger();
+  private final AtomicReference<@Nullable Answered> lastStale = new AtomicReference<>();
   private final int maxInFlight;
 
   GroupRoute(
@@ -51,8 +53,27 @@ final class GroupRoute {
     maxInFlight = options.maxInFlightPerGroup();
   }
 
-  /** Returns members in turn, for reads that any replica may serve. */
-  int anyMember() {
+  /** A replica, and the log index at which it has answered a stale read. */
+  private record Answered(int node, long index) {}
+
+  void answeredStale(int node, long index) {
+    lastStale.set(new Answered(node, index));
+  }
+
+  /**
+   * Returns members in turn, for reads that any replica may serve. A read that needs the index of
+   * the last answer goes to that replica first: by turns alone, each such read could meet the same
+   * member that is behind.
+   */
+  int anyMember(long minIndex) {
+    Answered last = lastStale.get();
+    if (last != null
+        && minIndex > 0
+        && minIndex <= last.index()
+        && members.has(last.node())
+        && lastStale.compareAndSet(last, null)) {
+      return last.node();
+    }
     List<GroupView.Member> all = members.members();
     return all.get(Math.floorMod(staleTurn.getAndIncrement(), all.size())).node();
   }

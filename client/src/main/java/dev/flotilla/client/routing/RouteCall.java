@@ -169,7 +169,7 @@ final class RouteCall<A extends GroupAnswer> {
       }
       send(atStep, group, leader);
     } else if (isStaleRead()) {
-      send(atStep, group, new Leader(group.anyMember(), 0));
+      send(atStep, group, new Leader(group.anyMember(request.minIndex()), 0));
     } else {
       if (first) {
         router.events.leaderCacheMiss(group.id);
@@ -248,7 +248,9 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   private void onApplied(int sent, GroupRoute group, Leader from, Reply reply) {
-    if (reply.getTerm() > from.term() && !isStaleRead()) {
+    if (isStaleRead()) {
+      group.answeredStale(from.node(), reply.getIndex());
+    } else if (reply.getTerm() > from.term()) {
       router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
     }
     A result = decode(group, reply);

@@ -37,6 +37,7 @@ final class FakeNodes implements NodeConnections {
   private final ManualTime time;
   private final Map<Integer, Leader> leaderOf = new HashMap<>();
   private final Map<Integer, Leader> believed = new HashMap<>();
+  private final Map<Integer, Long> applied = new HashMap<>();
   private final Set<Integer> down = new HashSet<>();
   private final Set<Integer> frozen = new HashSet<>();
   private final Map<Integer, Deque<Reply>> scripted = new HashMap<>();
@@ -68,6 +69,10 @@ final class FakeNodes implements NodeConnections {
   /** What a node that does not lead says about who does. */
   void believe(int node, Leader leader) {
     believed.put(node, leader);
+  }
+
+  void applyUpTo(int node, long index) {
+    applied.put(node, index);
   }
 
   /** Refuses connections. */
@@ -127,7 +132,7 @@ final class FakeNodes implements NodeConnections {
           long minIndex,
           int timeoutMillis,
           Consumer<Reply> onReply) {
-        if (minIndex > 0) {
+        if (minIndex > applied.getOrDefault(node, 0L)) {
           // Nothing ever happens after that index.
           Reply late = refused(ErrorCode.ERROR_CODE_TIMEOUT, null);
           time.after(timeoutMillis * 1_000_000L, () -> onReply.accept(late));

@@ -233,6 +233,29 @@ final class RouterTest extends RouterScene {
     assertThat(nodesAsked().getLast()).isEqualTo(3);
   }
 
+  /**
+   * A follower of {@code meta} asks for the newest index and then for the events up to it. With the
+   * members in turn, the second read met the replica that is behind every time.
+   */
+  @Test
+  void aStaleReadOfAnIndexGoesToTheMemberThatHasShownIt() {
+    nodes.noLeader(GROUP);
+    nodes.down(2);
+    nodes.applyUpTo(3, 9);
+    List<CompletableFuture<MvccAnswer>> answers = new ArrayList<>();
+    for (long minIndex : List.of(7L, 7L, 9L)) {
+      Query query = Query.getDefaultInstance();
+      answers.add(
+          router.execute(
+              new MvccRequest.Read(GROUP, query, Consistency.STALE, minIndex, true),
+              CallOptions.DEFAULT));
+      time.pass(Duration.ofMillis(100));
+    }
+    assertThat(answers.get(0)).isNotDone();
+    assertThat(answers.get(1)).isDone();
+    assertThat(answers.get(2)).isDone();
+  }
+
   /** The simulator depends on it: one seed, one history. */
   @Test
   void theSameSeedMakesTheSameHistory() {
