@@ -3,12 +3,16 @@ package dev.flotilla.backup.plugins;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.storage.Target;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +43,26 @@ final class FolderTargetTest extends TargetContract {
     assertThat(target().list("g/")).map(Target.Listed::name).containsExactly("g/a", "g/b.tmp");
     target().put("g/b", new byte[2]);
     assertThat(target().list("g/")).map(Target.Listed::name).containsExactly("g/a", "g/b");
+  }
+
+  /** As the threads of pruning do, and the service's two tasks in the spool. */
+  @Test
+  void aDeleteThatEmptiesAFolderFailsNoOtherCall() throws IOException {
+    Target target = target();
+    try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
+      new ParallelWork(threads, 4)
+          .forEach(
+              IntStream.range(0, 400)
+                  .mapToObj(number -> "g/log/c" + number % 2 + "/" + number)
+                  .toList(),
+              name -> {
+                target.put(name, new byte[1]);
+                target.delete(name);
+                return name;
+              },
+              (_, _) -> {});
+    }
+    assertThat(temp.resolve("new/backups")).isEmptyDirectory();
   }
 
   @Test

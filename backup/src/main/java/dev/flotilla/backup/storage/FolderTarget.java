@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +29,9 @@ public final class FolderTarget implements Target {
 
   private final Path root;
 
+  /** Shared while a call uses a folder, and exclusive while empty folders are deleted. */
+  private final ReadWriteLock folderUse = new ReentrantReadWriteLock();
+
   /** The folder is created by the first write. */
   public FolderTarget(Path root) {
     this.root = root.toAbsolutePath().normalize();
@@ -34,6 +39,15 @@ public final class FolderTarget implements Target {
 
   @Override
   public void put(String name, byte[] content) throws IOException {
+    folderUse.readLock().lock();
+    try {
+      write(name, content);
+    } finally {
+      folderUse.readLock().unlock();
+    }
+  }
+
+  private void write(String name, byte[] content) throws IOException {
     NioDisk disk = disk();
     String folder = DiskFiles.parent(name);
     disk.createDirectories(folder);
@@ -121,21 +135,34 @@ public final class FolderTarget implements Target {
 
   @Override
   public void delete(String name) throws IOException {
-    if (!Files.deleteIfExists(root.resolve(name))) {
-      return;
-    }
     String folder = DiskFiles.parent(name);
-    disk().syncDirectory(folder);
+    folderUse.readLock().lock();
+    try {
+      if (!Files.deleteIfExists(root.resolve(name))) {
+        return;
+      }
+      disk().syncDirectory(folder);
+      try (Stream<Path> left = Files.list(root.resolve(folder))) {
+        if (left.findAny().isPresent()) {
+          return;
+        }
+      }
+    } finally {
+      folderUse.readLock().unlock();
+    }
     deleteEmptyFolders(folder);
   }
 
   private void deleteEmptyFolders(String innermost) throws IOException {
+    folderUse.writeLock().lock();
     try {
       for (String folder = innermost; !folder.isEmpty(); folder = DiskFiles.parent(folder)) {
         Files.deleteIfExists(root.resolve(folder));
       }
     } catch (DirectoryNotEmptyException _) {
       // This folder and those around it are still in use.
+    } finally {
+      folderUse.writeLock().unlock();
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.backup.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.archive.ManifestObjects;
 import dev.flotilla.backup.archive.RestoreGoal;
@@ -119,6 +120,24 @@ final class DamagedObjectTest {
         }
       }
     }
+  }
+
+  /** The way out that docs/restore.md describes. */
+  @Test
+  void withoutTheManifestOfADamagedBackupTheOneBeforeItReachesTheSameTime() throws IOException {
+    ArchiveRig rig = archive();
+    rig.start();
+    rig.rounds(2);
+    long newest = rig.cuts().getLast();
+    String generation = rig.generation().name();
+    List<BackupManifest> backups = rig.generation().backups();
+    ManifestObjects.objects(backups.getLast()).stream()
+        .filter(object -> !ManifestObjects.objects(backups.get(1)).contains(object))
+        .forEach(object -> rig.target.flipBit(ObjectNames.objects(generation) + object.getName()));
+    assertThatThrownBy(() -> rig.restore(new RestoreGoal.Time(newest)))
+        .hasMessageContaining("is damaged");
+    rig.target.objects.delete(ObjectNames.backups(generation) + backups.getLast().getId());
+    rig.assertRestores(List.of(newest));
   }
 
   @Test
