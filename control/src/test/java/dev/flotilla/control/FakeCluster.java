@@ -66,6 +66,9 @@ public final class FakeCluster implements StateStore, NodeCalls {
   /** Replicas of groups that {@code meta} does not have. Every node reports them. */
   public final List<ReplicaStatus> strayReplicas = new ArrayList<>();
 
+  /** By node: what is wrong in its status. No new replica catches up there. */
+  public final Map<Integer, Consumer<NodeStatus.Builder>> troubles = new TreeMap<>();
+
   public long uptimeMillis;
 
   /** Runs once, between the decision of the next change and its commit. */
@@ -191,6 +194,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
       }
     }
     status.addAllReplicas(strayReplicas);
+    troubles.getOrDefault(node, _ -> {}).accept(status);
     return CompletableFuture.completedFuture(Optional.of(status.build()));
   }
 
@@ -221,6 +225,9 @@ public final class FakeCluster implements StateStore, NodeCalls {
   public CompletableFuture<Optional<ChangeMembersProgress>> changeMembers(
       int node, String address, ChangeMembersRequest request) {
     memberChanges.add(request);
+    if (troubles.containsKey(request.getReplace().getReplacement().getNode())) {
+      return new CompletableFuture<>();
+    }
     GroupLayout.Builder group = state.groups().get(request.getGroup()).toBuilder();
     for (Member.Builder member : group.getMembersBuilder().getMembersBuilderList()) {
       if (member.getNode() == request.getReplace().getNode()) {

@@ -10,6 +10,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.ReplicaMove;
@@ -39,7 +40,7 @@ final class ReplicaMoves {
 
   // Both by group.
   private final SortedMap<Integer, Long> askedNanos = new TreeMap<>();
-  private final SortedMap<Integer, Long> targetSilentSince = new TreeMap<>();
+  private final SortedMap<Integer, Long> targetStuckSince = new TreeMap<>();
 
   ReplicaMoves(NodeCalls nodes) {
     this.nodes = nodes;
@@ -49,7 +50,7 @@ final class ReplicaMoves {
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.specs().values()) {
       if (!spec.hasReplicaMove()) {
-        targetSilentSince.remove(spec.getId());
+        targetStuckSince.remove(spec.getId());
         askedNanos.remove(spec.getId());
       } else if (isDone(state, spec)) {
         round.end(PlanStep.ofReplicaMove(spec), true);
@@ -83,15 +84,16 @@ final class ReplicaMoves {
       return false; // the group's leader records it
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
-    if (reports.answers(to)) {
-      targetSilentSince.remove(group);
+    boolean works = works(reports, to, group);
+    if (works) {
+      targetStuckSince.remove(group);
     }
-    boolean silent =
-        !reports.answers(to)
-            && nowNanos - targetSilentSince.computeIfAbsent(group, _ -> nowNanos)
+    boolean hopeless =
+        !works
+            && nowNanos - targetStuckSince.computeIfAbsent(group, _ -> nowNanos)
                 >= PlacementSettings.of(state.placement()).targetTimeout().toNanos();
     boolean learner = leader.getLearnersList().contains(to);
-    if (!arrived && (silent || (left && !learner))) {
+    if (!arrived && (hopeless || (left && !learner))) {
       if (!learner) {
         return true;
       }
@@ -107,6 +109,17 @@ final class ReplicaMoves {
       send(state, leader, request.setTimeoutMillis(CATCH_UP_MILLIS).build(), nowNanos);
     }
     return false;
+  }
+
+  /** A move that cannot end would hold up the group's repairs, and the restarts of its nodes. */
+  private static boolean works(NodeReports reports, int node, int group) {
+    return reports
+        .of(node)
+        .filter(status -> !status.getDiskFull())
+        .filter(status ->
+            status.getReplicasList().stream()
+                .noneMatch(it -> it.getGroup() == group && it.getRole() == Role.ROLE_FAILED))
+        .isPresent();
   }
 
   private static boolean hosts(NodeReports reports, int node, int group) {

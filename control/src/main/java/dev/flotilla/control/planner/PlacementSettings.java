@@ -162,7 +162,7 @@ public final class PlacementSettings {
     return duration(Key.MIN_UPTIME);
   }
 
-  /** A move whose target stays silent this long is given up, so that another can be chosen. */
+  /** A move is given up when its target has been silent, full or failed for this long. */
   public Duration targetTimeout() {
     return duration(Key.TARGET_TIMEOUT);
   }

@@ -9,10 +9,14 @@ import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.control.v1.GroupState;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class ClusterDriverTest {
@@ -132,5 +136,31 @@ class ClusterDriverTest {
     cluster.pass(PlacementSettings.DEFAULT.targetTimeout());
     assertThat(cluster.nodesOf("g2")).containsExactly(2, 5, 6);
     assertThat(cluster.state.nodeNamed("n4")).isEmpty();
+  }
+
+  @Test
+  void aMoveToAFullDiskIsGivenUp() {
+    assertTargetIsGivenUp(node -> node.setDiskFull(true));
+  }
+
+  @Test
+  void aMoveWhoseNewReplicaFailsIsGivenUp() {
+    assertTargetIsGivenUp(node ->
+        node.getReplicasBuilderList().stream()
+            .filter(replica -> replica.getGroup() == 2)
+            .forEach(replica -> replica.setRole(Role.ROLE_FAILED)));
+  }
+
+  private void assertTargetIsGivenUp(Consumer<NodeStatus.Builder> trouble) {
+    cluster.operations.removeNode("n4", NOW).join();
+    cluster.beforeCommit = () -> cluster.troubles.put(1, trouble);
+    drive();
+    cluster.pass(A_WHILE);
+    assertThat(cluster.state.specs().get(2).getReplicaMove().getTo()).isEqualTo(1);
+    List<Integer> targets = new ArrayList<>();
+    cluster.followers.add(state -> targets.add(state.specs().get(2).getReplicaMove().getTo()));
+    cluster.pass(PlacementSettings.DEFAULT.targetTimeout());
+    assertThat(targets).as("the move ends, so that the group's members can change").contains(0);
+    assertThat(cluster.nodesOf("g2")).doesNotContain(1);
   }
 }

@@ -226,8 +226,13 @@ public final class NodeHttp implements AutoCloseable {
    * Ready means that every replica runs, knows a leader, has a vote, serves keys and has caught up.
    * Otherwise a rolling restart would stop the next node too early and lose the quorum.
    */
-  private Response ready(NodeStatus status) {
-    if (status.getReplicasCount() == 0 && !isRegistered()) {
+  private Response ready(NodeStatus all) {
+    NodeStatus status =
+        all.toBuilder()
+            .clearReplicas()
+            .addAllReplicas(all.getReplicasList().stream().filter(it -> !hasLeft(it)).toList())
+            .build();
+    if (all.getReplicasCount() == 0 && !isRegistered()) {
       return text(503, "has no replica and is not registered in the cluster");
     }
     for (ReplicaStatus replica : status.getReplicasList()) {
@@ -241,6 +246,18 @@ public final class NodeHttp implements AutoCloseable {
         .groupBehind(status)
         .map(group -> text(503, group + " is catching up"))
         .orElseGet(() -> text(200, "ok"));
+  }
+
+  /**
+   * A node with {@code --join} keeps such a replica for good. The layout must agree, because a new
+   * member also takes itself as removed while it reads the log from before its time.
+   */
+  private boolean hasLeft(ReplicaStatus replica) {
+    return replica.getMembershipStatus() == MembershipStatus.MEMBERSHIP_STATUS_REMOVED
+        && layout.get().message().getGroupsList().stream()
+            .filter(group -> group.getId() == replica.getGroup())
+            .flatMap(group -> group.getMembers().getMembersList().stream())
+            .noneMatch(member -> member.getNode() == self.id());
   }
 
   private boolean isRegistered() {

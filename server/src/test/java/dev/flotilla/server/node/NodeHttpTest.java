@@ -321,6 +321,19 @@ class NodeHttpTest {
     assertThat(send("GET", "/readyz").statusCode()).isEqualTo(503);
   }
 
+  /** A node that was started with {@code --join} keeps a replica that the planner has moved. */
+  @Test
+  void aReplicaThatHasLeftItsGroupDoesNotKeepTheNodeFromBeingReady() throws Exception {
+    node.replica =
+        node.replica.toBuilder()
+            .setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_REMOVED)
+            .setLeader(0)
+            .build();
+    assertThat(send("GET", "/readyz").statusCode()).as("the layout names it").isEqualTo(503);
+    node.replica = node.replica.toBuilder().setGroup(77).build();
+    assertThat(send("GET", "/readyz").statusCode()).isEqualTo(200);
+  }
+
   @Test
   void aPageOfAnotherSitePressesNoButton() throws Exception {
     HttpRequest foreign =
