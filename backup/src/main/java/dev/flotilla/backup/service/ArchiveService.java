@@ -31,6 +31,9 @@ public final class ArchiveService {
   /** With a backlog, the inventory and the cluster hear of this many segments at once. */
   private static final int UPLOAD_BATCH = 8;
 
+  /** How often a stop may fill and empty the spool. */
+  private static final int MAX_FINISH_ROUNDS = 16;
+
   private final WriterSession session;
   private final ServiceSettings settings;
   private final Clock clock;
@@ -108,10 +111,17 @@ public final class ArchiveService {
 
   /** Archives what was committed until now. Call it when the first two tasks have stopped. */
   public void finish() throws IOException {
-    var _ = collect();
-    while (spool.oldest().isPresent()) {
-      var _ = upload();
+    for (int round = 0; round < MAX_FINISH_ROUNDS; round++) {
+      var _ = collect();
+      boolean cutShort = spool.isFull();
+      while (spool.oldest().isPresent()) {
+        var _ = upload();
+      }
+      if (!cutShort) {
+        return;
+      }
     }
+    throw new IOException("the spool is too small for the rest of the log");
   }
 
   private void gap(String reason) {

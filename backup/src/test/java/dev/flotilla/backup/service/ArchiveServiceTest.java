@@ -247,4 +247,16 @@ final class ArchiveServiceTest {
     rig.target.killAfter(0);
     assertThatThrownBy(() -> rig.rounds(1)).isInstanceOf(SourceException.class);
   }
+
+  @Test
+  void aStopArchivesWhatAFullSpoolHadNoRoomFor() throws IOException {
+    ArchiveService service = rig.start(Duration.ofDays(1), Duration.ofDays(14), 100_000);
+    rig.rounds(1);
+    rig.cluster.write(1, 200_000);
+    var _ = service.tasks().getFirst().step();
+    rig.cluster.write();
+    rig.cluster.pass(ArchiveRig.CUT_EVERY);
+    service.finish();
+    assertThat(rig.restore(new RestoreGoal.End())).isEqualTo(rig.cluster.hashes());
+  }
 }
