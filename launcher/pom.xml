@@ -74,6 +74,20 @@
           <artifactId>flotilla-simulation</artifactId>
           <scope>test</scope>
         </dependency>
+        <!-- Only for the order of the build: the tests' commands load these jars from their own folder. -->
+        <dependency>
+          <groupId>dev.flotilla</groupId>
+          <artifactId>flotilla-backup-plugins</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
         <!-- SnakeYAML reads manifests of several documents as maps. -->
         <dependency>
           <groupId>org.yaml</groupId>
