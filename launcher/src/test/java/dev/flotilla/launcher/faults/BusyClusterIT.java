@@ -53,6 +53,8 @@ final class BusyClusterIT {
   /** By group. */
   private static final Map<String, ReplicaStatus> FIRST = new TreeMap<>();
 
+  private static final Map<String, Long> TERMS = new TreeMap<>();
+
   @BeforeAll
   static void start() throws IOException {
     System.out.println("logs: " + directory);
@@ -102,9 +104,10 @@ final class BusyClusterIT {
     for (int poll = 1; !isLast; poll++) {
       Thread.sleep(POLL);
       isLast = System.nanoTime() - end >= 0;
+      List<String> done = cluster.logged("rule=leaders result=done");
       ClusterView view = cluster.view(cluster.ids());
       view.health().forEach((node, health) -> worst.merge(node, health, lower));
-      String steps = assertNothingChanged(view);
+      String steps = assertNothingChanged(view, done);
       if (isLast || poll % POLLS_PER_LINE == 0) {
         TimedWriters.Sample sample = writers.take();
         reporter.publishEntry(
@@ -123,9 +126,10 @@ final class BusyClusterIT {
   }
 
   /**
+   * @param steps those that were done before the view was taken, so that its terms include them
    * @return what has happened so far, in words
    */
-  private static String assertNothingChanged(ClusterView view) {
+  private static String assertNothingChanged(ClusterView view, List<String> steps) {
     List<String> marks = cluster.logged("event=node-health");
     assertThat(marks).noneMatch(line -> line.matches(".*state=(degraded|dead).*"));
     assertThat(SuiteAdmin.replicas(view))
@@ -134,17 +138,16 @@ final class BusyClusterIT {
           assertThat(replica.getVotersList()).isEqualTo(first.getVotersList());
           assertThat(replica.getLearnersList()).isEmpty();
         });
-    List<String> steps =
-        cluster.logged("event=placement-step").stream()
-            .filter(line -> line.contains("result=started"))
-            .toList();
-    assertThat(steps).allMatch(line -> line.contains("rule=leaders "));
+    assertThat(cluster.logged("event=placement-step"))
+        .allMatch(line -> line.contains("rule=leaders "));
     long elections = 0;
     for (ClusterView.Group group : view.groups()) {
       // Leaders are evened out once at the start, and may be again after each election.
       long moved =
           steps.stream().filter(line -> line.contains(" of " + group.name() + " ")).count();
-      long terms = group.term() - FIRST.get(group.name()).getTerm();
+      // The newest term may be known only to a node that has not answered this time.
+      long terms =
+          TERMS.merge(group.name(), group.term(), Math::max) - FIRST.get(group.name()).getTerm();
       assertThat(moved)
           .as("moves of a leader: %s", steps)
           .isLessThanOrEqualTo(1 + Math.max(0, terms - moved));
