@@ -1,11 +1,13 @@
 package dev.flotilla.backup.recover;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.ReplayedGroups;
 import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
@@ -13,13 +15,19 @@ import dev.flotilla.mvcc.MvccRestore;
 import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.recovery.v1.LogPosition;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
-/** All that an archive has of the groups of a cluster. */
-public record ArchivedLog(Archive archive, RestorePoint end) {
+/**
+ * All that an archive has of the groups of a cluster.
+ *
+ * @param isNamed whether the operator has chosen the generation
+ */
+public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
   private static final String DOWNLOAD = "download";
 
   /** Refuses the archive of another cluster, or of another generation of this one. */
@@ -32,25 +40,51 @@ public record ArchivedLog(Archive archive, RestorePoint end) {
           "");
     }
     for (GroupBackup meta : end.groups()) {
-      if (meta.getName().equals(GroupView.META) && !isOfGeneration(meta, state, workspace)) {
-        throw new RecoveryRefused(
-            "A restore lies between this cluster and the newest backups in %s.".formatted(location),
-            "Name this cluster's backups with --generation, or leave out --archive.");
+      if (meta.getName().equals(GroupView.META) && meta.getFilesCount() > 0) {
+        archive.fetchCheckpoint(end, meta, workspace.disk(), DOWNLOAD, ProgressMeter.silent());
+        try (Replay replay =
+            new Replay(workspace, meta.getGroup(), meta.getName(), meta.getKind())) {
+          replay.install(DOWNLOAD);
+          requireHistory(
+              key -> MvccRestore.valueOf(replay.engine(), key), state, location, isNamed);
+        }
       }
     }
   }
 
-  private boolean isOfGeneration(GroupBackup meta, ClusterState state, Workspace workspace)
+  /**
+   * Log positions of two histories cannot be compared, and the longer log would win. A cluster that
+   * was founded again under its name differs from the first only by its nodes' folders.
+   *
+   * @param archived reads a key of the archived {@code meta}
+   */
+  static void requireHistory(
+      Function<String, Optional<ByteString>> archived,
+      ClusterState state,
+      String location,
+      boolean isNamed)
       throws IOException {
-    archive.fetchCheckpoint(end, meta, workspace.disk(), DOWNLOAD, ProgressMeter.silent());
-    try (Replay replay = new Replay(workspace, meta.getGroup(), meta.getName(), meta.getKind())) {
-      if (meta.getFilesCount() > 0) {
-        replay.install(DOWNLOAD);
-      }
-      return MvccRestore.valueOf(replay.engine(), StateKeys.GENERATION)
-          .equals(
-              Optional.ofNullable(state.copy().entries().get(StateKeys.GENERATION))
-                  .map(entry -> entry.value()));
+    Optional<ByteString> generation =
+        Optional.ofNullable(state.copy().entries().get(StateKeys.GENERATION))
+            .map(MetaCopy.Entry::value);
+    if (!archived.apply(StateKeys.GENERATION).equals(generation)) {
+      throw new RecoveryRefused(
+          "A restore lies between this cluster and the newest backups in %s.".formatted(location),
+          "Name this cluster's backups with --generation, or leave out --archive.");
+    }
+    boolean sharesFolder = false;
+    for (NodeSpec node : state.nodes().values()) {
+      ByteString then = archived.apply(StateKeys.NODES + node.getId()).orElse(ByteString.EMPTY);
+      sharesFolder |=
+          node.getIncarnation() != 0
+              && NodeSpec.parseFrom(then).getIncarnation() == node.getIncarnation();
+    }
+    if (!sharesFolder && !isNamed) {
+      throw new RecoveryRefused(
+          ("The backups in %s know none of this cluster's disks, so they may be of an earlier"
+                  + " cluster with its name.")
+              .formatted(location),
+          "If every disk was replaced since, name their generation with --generation.");
     }
   }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.backup.BackupRecords;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.NodeSpec;
@@ -18,6 +19,10 @@ import dev.flotilla.raft.replica.ReplicaCopies;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -220,6 +225,26 @@ final class GroupRecoveryTest {
     nodes.disk(1).flipBit(kept.getFolder() + "/" + kept.getFilesList().getLast().getName(), 20, 1);
 
     assertThatThrownBy(() -> nodes.plan("g1", true)).hasMessageContaining("fails its checksum");
+  }
+
+  @Test
+  void anArchiveOfAnotherFoundingOrFromBeforeARestoreIsRefused() throws IOException {
+    ClusterState state = cluster.state();
+    Map<String, ByteString> meta = new TreeMap<>();
+    Function<String, Optional<ByteString>> archived = key -> Optional.ofNullable(meta.get(key));
+    NodeSpec node = state.nodes().get(2);
+
+    meta.put(StateKeys.NODES + 2, node.toBuilder().setIncarnation(7).build().toByteString());
+    assertThatThrownBy(() -> ArchivedLog.requireHistory(archived, state, "/b", false))
+        .hasMessageContaining("know none of this cluster's disks");
+    ArchivedLog.requireHistory(archived, state, "/b", true);
+
+    meta.put(StateKeys.NODES + 2, node.toByteString());
+    ArchivedLog.requireHistory(archived, state, "/b", false);
+
+    meta.put(StateKeys.GENERATION, ByteString.copyFromUtf8("abc"));
+    assertThatThrownBy(() -> ArchivedLog.requireHistory(archived, state, "/b", true))
+        .hasMessageContaining("A restore lies between");
   }
 
   // ---- which log ----

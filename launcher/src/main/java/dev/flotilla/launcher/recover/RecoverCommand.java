@@ -177,7 +177,8 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   private ArchivedLog endOf(Archive backups) throws IOException {
-    return new ArchivedLog(backups, backups.choose(new RestoreGoal.End(), generation));
+    return new ArchivedLog(
+        backups, backups.choose(new RestoreGoal.End(), generation), generation != null);
   }
 
   private void confirm() throws IOException {
