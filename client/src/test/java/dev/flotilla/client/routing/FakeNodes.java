@@ -132,7 +132,7 @@ final class FakeNodes implements NodeConnections {
           long minIndex,
           int timeoutMillis,
           Consumer<Reply> onReply) {
-        if (minIndex > applied.getOrDefault(node, 0L)) {
+        if (!down.contains(node) && minIndex > applied.getOrDefault(node, 0L)) {
           // Nothing ever happens after that index.
           Reply late = refused(ErrorCode.ERROR_CODE_TIMEOUT, null);
           time.after(timeoutMillis * 1_000_000L, () -> onReply.accept(late));
@@ -212,6 +212,7 @@ final class FakeNodes implements NodeConnections {
     return Reply.newBuilder()
         .setOutcome(Outcome.OUTCOME_APPLIED)
         .setTerm(term)
+        .setIndex(applied.getOrDefault(node, 0L))
         .setResult(
             kind == Kind.COMMAND
                 ? apply(parse(Command.parser(), body)).toByteString()
