@@ -53,8 +53,6 @@ final class BusyClusterIT {
   /** By group. */
   private static final Map<String, ReplicaStatus> FIRST = new TreeMap<>();
 
-  private static final Map<String, Long> TERMS = new TreeMap<>();
-
   @BeforeAll
   static void start() throws IOException {
     System.out.println("logs: " + directory);
@@ -141,16 +139,19 @@ final class BusyClusterIT {
     assertThat(cluster.logged("event=placement-step"))
         .allMatch(line -> line.contains("rule=leaders "));
     long elections = 0;
+    // The newest term may be known only to nodes that have not answered. The counts only grow, so
+    // the next poll makes up for this one.
+    boolean allAnswered = view.nodes().stream().allMatch(ClusterView.Node::answers);
     for (ClusterView.Group group : view.groups()) {
       // Leaders are evened out once at the start, and may be again after each election.
       long moved =
           steps.stream().filter(line -> line.contains(" of " + group.name() + " ")).count();
-      // The newest term may be known only to a node that has not answered this time.
-      long terms =
-          TERMS.merge(group.name(), group.term(), Math::max) - FIRST.get(group.name()).getTerm();
-      assertThat(moved)
-          .as("moves of a leader: %s", steps)
-          .isLessThanOrEqualTo(1 + Math.max(0, terms - moved));
+      long terms = group.term() - FIRST.get(group.name()).getTerm();
+      if (allAnswered) {
+        assertThat(moved)
+            .as("moves of a leader: %s", steps)
+            .isLessThanOrEqualTo(1 + Math.max(0, terms - moved));
+      }
       elections += Math.max(0, terms - moved);
     }
     return "%d steps, %d elections, %d changes of suspicion"
