@@ -37,7 +37,12 @@ final class PlannerMutants {
                 "slots-move-while-commits-are-slow",
                 "shares change while a node is down",
                 Focus.UNEVEN_BYTES)
-            .edit("ShareBalance", ".or(brakes::slowCommits)", ""));
+            .edit("ShareBalance", ".or(brakes::slowCommits)", "")
+            // A silent node also counts as one without disk space.
+            .edit(
+                "Brakes",
+                "left < DISK_MARGIN_BYTES",
+                "(node.answers && left < DISK_MARGIN_BYTES)"));
   }
 
   private static List<Mutant> ofTargets() {
