@@ -15,6 +15,7 @@ final class NodeHistory {
   private long badNanos;
   private long goodNanos;
   private long noBalancerNanos;
+  private long reconnectingNanos;
 
   NodeHistory(long nowNanos, HealthSettings settings) {
     detector = new PhiAccrual(nowNanos, settings);
@@ -56,8 +57,17 @@ final class NodeHistory {
     long change = answers && score.isBad() ? nanos : -nanos;
     badNanos = Math.clamp(badNanos + change, 0, settings.degradedAfter().toNanos());
     goodNanos = answers && score.isGood() ? goodNanos + nanos : 0;
-    boolean noBalancer = answers && score.symptom() == Symptom.SYMPTOM_NO_BALANCER;
+    reconnectingNanos =
+        suspect ? settings.window().toNanos() : Math.max(0, reconnectingNanos - nanos);
+    boolean noBalancer = score.symptom() == Symptom.SYMPTOM_NO_BALANCER && runsSteadily();
     noBalancerNanos = noBalancer ? noBalancerNanos + nanos : 0;
+  }
+
+  /** Balancers also lose a node that pauses, and need a moment to find it again. */
+  private boolean runsSteadily() {
+    return last != null
+        && reconnectingNanos == 0
+        && last.getHealth().getPausedShare() < Scores.PAUSED_FLOOR;
   }
 
   /** A leader that is new, or was paused, takes all its followers as heard for a moment (H28). */

@@ -1,0 +1,59 @@
+package dev.flotilla.control.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.health.v1.HealthReport;
+import dev.flotilla.proto.health.v1.Symptom;
+import org.junit.jupiter.api.Test;
+
+/** When it counts against a node at once that no balancer reaches it. */
+final class NodeHistoryTest {
+  private static final HealthSettings SETTINGS = HealthSettings.DEFAULT;
+  private static final Score NO_BALANCER = new Score(0, Symptom.SYMPTOM_NO_BALANCER, "");
+
+  private final NodeHistory history = new NodeHistory(0, SETTINGS);
+  private long nowNanos;
+
+  @Test
+  void aNodeThatRunsWellIsSickAfterTwoReports() {
+    report(20, Score.PERFECT, 0);
+    report(2, NO_BALANCER, 0);
+    assertThat(history.isSick(SETTINGS)).isTrue();
+  }
+
+  @Test
+  void balancersGetTimeToFindANodeThatWasSilent() {
+    report(20, Score.PERFECT, 0);
+    for (int i = 0; i < 8; i++) {
+      assess(Score.SILENT);
+    }
+    assertThat(history.isSuspect()).isTrue();
+    report(15, NO_BALANCER, 0);
+    assertThat(history.isSick(SETTINGS)).isFalse();
+    report(7, NO_BALANCER, 0);
+    assertThat(history.isSick(SETTINGS)).isTrue();
+  }
+
+  @Test
+  void aNodeThatGetsNoCpuHasTheUsualWait() {
+    report(59, NO_BALANCER, 0.5f);
+    assertThat(history.isSick(SETTINGS)).isFalse();
+    report(1, NO_BALANCER, 0.5f);
+    assertThat(history.isSick(SETTINGS)).isTrue();
+  }
+
+  private void report(int times, Score score, float pausedShare) {
+    HealthReport health = HealthReport.newBuilder().setPausedShare(pausedShare).build();
+    for (int i = 0; i < times; i++) {
+      history.answered(NodeStatus.newBuilder().setHealth(health).build(), nowNanos, SETTINGS);
+      assess(score);
+    }
+  }
+
+  private void assess(Score score) {
+    nowNanos += SETTINGS.intervalNanos();
+    history.detect(nowNanos, SETTINGS);
+    history.advance(SETTINGS.intervalNanos(), score, true, SETTINGS);
+  }
+}
