@@ -6,6 +6,8 @@ import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
+import dev.flotilla.proto.raft.v1.Hello;
+import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CutsGrpc;
@@ -16,6 +18,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayInputStream;
 import java.util.List;
 import java.util.Map;
@@ -107,5 +110,34 @@ final class NodeMethods {
     call.sendMessage(method.parseRequest(new ByteArrayInputStream(new byte[0])));
     call.halfClose();
     return end.get(20, TimeUnit.SECONDS);
+  }
+
+  /** How a peer's greeting ends; OK when it is answered. Closes the channel. */
+  static Status greet(ManagedChannel channel, Hello hello) throws Exception {
+    try {
+      CompletableFuture<Status> end = new CompletableFuture<>();
+      StreamObserver<MessageBatch> stream =
+          PeerGrpc.newStub(channel)
+              .withDeadlineAfter(10, TimeUnit.SECONDS)
+              .messages(
+                  new StreamObserver<>() {
+                    @Override
+                    public void onNext(MessageBatch answer) {
+                      end.complete(Status.OK);
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                      end.complete(Status.fromThrowable(failure));
+                    }
+
+                    @Override
+                    public void onCompleted() {}
+                  });
+      stream.onNext(MessageBatch.newBuilder().setHello(hello).build());
+      return end.get(20, TimeUnit.SECONDS);
+    } finally {
+      channel.shutdownNow();
+    }
   }
 }

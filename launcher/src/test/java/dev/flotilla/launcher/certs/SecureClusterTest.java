@@ -31,8 +31,6 @@ import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.raft.v1.Hello;
-import dev.flotilla.proto.raft.v1.MessageBatch;
-import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
@@ -294,38 +292,15 @@ class SecureClusterTest {
   @Test
   void aNodeCannotGreetAsAnotherOne() throws Exception {
     try (Credentials third = holder(CertificateIdentity.node(config.clusterId(), 3), YEAR)) {
-      ManagedChannel channel = channel(network.with(third));
-      CompletableFuture<Status> end = new CompletableFuture<>();
-      StreamObserver<MessageBatch> stream =
-          PeerGrpc.newStub(channel)
-              .withDeadlineAfter(10, TimeUnit.SECONDS)
-              .messages(
-                  new StreamObserver<>() {
-                    @Override
-                    public void onNext(MessageBatch answer) {
-                      end.complete(Status.OK);
-                    }
-
-                    @Override
-                    public void onError(Throwable failure) {
-                      end.complete(Status.fromThrowable(failure));
-                    }
-
-                    @Override
-                    public void onCompleted() {}
-                  });
-      stream.onNext(
-          MessageBatch.newBuilder()
-              .setHello(
-                  Hello.newBuilder()
-                      .setClusterId(config.clusterId())
-                      .setNode(2)
-                      .setToNode(1)
-                      .setProtocolVersion(2))
-              .build());
-      assertThat(end.get(20, TimeUnit.SECONDS).getDescription())
+      Hello hello =
+          Hello.newBuilder()
+              .setClusterId(config.clusterId())
+              .setNode(2)
+              .setToNode(1)
+              .setProtocolVersion(2)
+              .build();
+      assertThat(NodeMethods.greet(channel(network.with(third)), hello).getDescription())
           .isEqualTo("the certificate is not that of node 2");
-      channel.shutdownNow();
     }
   }
 

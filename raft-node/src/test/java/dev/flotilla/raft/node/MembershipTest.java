@@ -6,7 +6,6 @@ import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ChangeStage;
-import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Members come, go and are replaced, while the group serves. */
@@ -68,7 +66,7 @@ final class MembershipTest {
     return request().setRemove(RemoveMember.newBuilder().setNode(node)).build();
   }
 
-  private static ChangeMembersRequest replace(int node, int by) {
+  static ChangeMembersRequest replace(int node, int by) {
     return request()
         .setReplace(ReplaceMember.newBuilder().setNode(node).setReplacement(newcomer(by)))
         .build();
@@ -95,7 +93,7 @@ final class MembershipTest {
     assertThat(end.getStage()).as(end.toString()).isEqualTo(ChangeStage.CHANGE_STAGE_DONE);
   }
 
-  private static RuntimeCluster initialisedGroupOfThree() throws IOException {
+  static RuntimeCluster initialisedGroupOfThree() throws IOException {
     RuntimeCluster cluster = RuntimeCluster.ofThree();
     cluster.write("set a 1");
     cluster.await(
@@ -104,13 +102,13 @@ final class MembershipTest {
     return cluster;
   }
 
-  private static boolean knowsBindings(RuntimeCluster cluster, int node) {
+  static boolean knowsBindings(RuntimeCluster cluster, int node) {
     ReplicaStatus replica = cluster.replica(node, GROUP);
     return replica.getMembershipSettled()
         && replica.getMembersList().stream().allMatch(member -> member.getIncarnation() != 0);
   }
 
-  private static List<Integer> voters(RuntimeCluster cluster) {
+  static List<Integer> voters(RuntimeCluster cluster) {
     return cluster.replica(cluster.awaitLeader(GROUP), GROUP).getVotersList();
   }
 
@@ -482,133 +480,6 @@ final class MembershipTest {
       assertThat(end(cluster, change).getStage()).isEqualTo(ChangeStage.CHANGE_STAGE_UNKNOWN);
       cluster.awaitEqualStates(GROUP);
       done(cluster, add(4)); // asked again of the next leader: it is so already
-    }
-  }
-
-  /** H50: a node that lost its disk is let in again by itself, as somebody else. */
-  @Test
-  void aNodeThatLostItsDiskComesBackAsALearnerAndIsPromoted() throws IOException {
-    for (boolean toldItIsNew : List.of(false, true)) {
-      try (RuntimeCluster cluster = initialisedGroupOfThree()) {
-        int leader = cluster.awaitLeader(GROUP);
-        int victim = cluster.followerOf(leader);
-        long before = cluster.replica(victim, GROUP).getIncarnation();
-        cluster.kill(victim);
-        cluster.wipe(victim, toldItIsNew);
-        cluster.write("set a 2");
-        cluster.start(victim);
-        cluster.await(
-            "the leader to notice",
-            () -> member(cluster, leader, victim).getUnknownIncarnation() != 0);
-        cluster.await("a learner", () -> !member(cluster, leader, victim).getVoter());
-        cluster.await(
-            "a voter",
-            () -> {
-              MemberStatus member = member(cluster, leader, victim);
-              return member.getVoter() && !member.getPromote();
-            });
-        ReplicaStatus replica = cluster.replica(victim, GROUP);
-        assertThat(replica.getIncarnation()).isNotEqualTo(before);
-        assertThat(member(cluster, leader, victim).getIncarnation())
-            .isEqualTo(replica.getIncarnation());
-        cluster.awaitEqualStates(GROUP);
-        assertThat(cluster.leaderNow(GROUP)).isEqualTo(leader);
-        assertThat(cluster.replica(victim, GROUP).getMembershipStatus())
-            .isEqualTo(MembershipStatus.MEMBERSHIP_STATUS_MEMBER);
-      }
-    }
-  }
-
-  /**
-   * H50: the group has moved away from two of its founders. These and the third lose their disks,
-   * of which the group misses one only; but all who began it are there, and none knows of it.
-   */
-  @Test
-  void h50FoundersThatLostTheirDisksDoNotBeginTheirGroupAnew() throws IOException {
-    try (RuntimeCluster cluster = initialisedGroupOfThree()) {
-      cluster.join(4);
-      cluster.join(5);
-      done(cluster, replace(2, 4));
-      done(cluster, replace(3, 5));
-      cluster.write("set a 2");
-      cluster.nodes.keySet().forEach(cluster::kill);
-      for (int founder : List.of(1, 2, 3)) {
-        cluster.wipe(founder, false);
-        cluster.start(founder);
-      }
-      cluster.run(10_000);
-      assertThat(cluster.leaderNow(GROUP)).isZero();
-
-      cluster.start(4);
-      cluster.start(5);
-      assertThat(cluster.read("get a")).isEqualTo("2");
-      cluster.await("n1 to be let in", () -> voters(cluster).equals(List.of(1, 4, 5)));
-      cluster.awaitEqualStates(GROUP, Set.of(1, 4, 5));
-    }
-  }
-
-  @Test
-  void nodesThatWaitToJoinBootstrapTheirGroupOnRequest() throws IOException {
-    try (RuntimeCluster cluster = new RuntimeCluster(1, 3, 1)) {
-      cluster.nodes.keySet().forEach(node -> cluster.wipe(node, false));
-      cluster.startAll();
-      cluster.run(5_000);
-      assertThat(cluster.leaderNow(GROUP)).isZero();
-      for (int node : cluster.nodes.keySet()) {
-        assertThat(cluster.replica(node, GROUP).getMembershipStatus())
-            .isEqualTo(MembershipStatus.MEMBERSHIP_STATUS_JOINING);
-        assertThat(bootstrap(cluster, node)).isTrue();
-        cluster.powerLoss(node);
-      }
-      cluster.startAll();
-      cluster.write("set a 1");
-      cluster.await("the initialisation", () -> knowsBindings(cluster, cluster.awaitLeader(GROUP)));
-      cluster.awaitEqualStates(GROUP);
-
-      assertThat(bootstrap(cluster, 1)).as("it has its group").isFalse();
-      cluster.kill(1);
-      cluster.wipe(1, false); // and what it was told
-      cluster.start(1);
-      cluster.awaitEqualStates(GROUP);
-    }
-  }
-
-  private static boolean bootstrap(RuntimeCluster cluster, int node) {
-    CompletableFuture<Boolean> answer = cluster.nodes.get(node).assembly().bootstrap();
-    cluster.run(100);
-    return answer.join();
-  }
-
-  private static MemberStatus member(RuntimeCluster cluster, int leader, int node) {
-    return cluster.replica(leader, GROUP).getMembersList().stream()
-        .filter(member -> member.getNode() == node)
-        .findFirst()
-        .orElseThrow();
-  }
-
-  /**
-   * H50: one node acknowledged a write and lost its disk; the other that holds the write is down.
-   * The third, which has not heard of the write, must not win with the help of the empty one.
-   */
-  @Test
-  void aNodeThatLostItsDiskCannotHelpElectALeaderThatLacksAcknowledgedWrites() throws IOException {
-    try (RuntimeCluster cluster = initialisedGroupOfThree()) {
-      int leader = cluster.awaitLeader(GROUP);
-      int victim = cluster.followerOf(leader);
-      int behind = 6 - leader - victim;
-      cluster.network.isolate(behind);
-      cluster.write("set a 2");
-      cluster.kill(victim);
-      cluster.kill(leader);
-      cluster.wipe(victim, true);
-      cluster.start(victim);
-      cluster.network.heal();
-      cluster.run(4_000);
-      assertThat(cluster.leaderNow(GROUP)).isZero();
-
-      cluster.start(leader);
-      assertThat(cluster.read("get a")).isEqualTo("2");
-      cluster.awaitEqualStates(GROUP);
     }
   }
 }
