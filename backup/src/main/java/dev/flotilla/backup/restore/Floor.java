@@ -22,8 +22,14 @@ public final class Floor {
   /** A clock before the year 2005 was never set. */
   private static final long EARLIEST_MICROS = 1L << 50;
 
-  /** No group keeps up ten elections a second. */
-  private static final long MICROS_PER_TERM = 100_000;
+  /** No group keeps up an election a second. */
+  private static final long MICROS_PER_TERM = 1_000_000;
+
+  /**
+   * Terms count the seconds since 2026, not since 1970. An empty replica climbs only 2^20 terms per
+   * message, so each year adds 30 heartbeats to the time that a new member needs.
+   */
+  private static final long FIRST_TERM_MICROS = 1_767_225_600_000_000L;
 
   private Floor() {}
 
@@ -44,7 +50,7 @@ public final class Floor {
    * leaders and members of lower terms than they have seen.
    */
   public static AppliedPosition origin(long floor, long highestTerm) {
-    long term = floor / MICROS_PER_TERM;
+    long term = (floor - FIRST_TERM_MICROS) / MICROS_PER_TERM;
     return new AppliedPosition(floor, term > highestTerm ? term : highestTerm + TERM_MARGIN);
   }
 }

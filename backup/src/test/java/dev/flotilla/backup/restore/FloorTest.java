@@ -15,10 +15,16 @@ final class FloorTest {
     AppliedPosition first = Floor.origin(Floor.of(500, NOW - SECOND, NOW), 7);
     AppliedPosition second =
         Floor.origin(
-            Floor.of(first.index() + 500, NOW + SECOND, NOW + 2 * SECOND), first.term() + 3);
-    AppliedPosition third = Floor.origin(Floor.of(500, NOW - SECOND, NOW + 3 * SECOND), 7);
+            Floor.of(first.index() + 500, NOW + SECOND, NOW + 20 * SECOND), first.term() + 3);
+    AppliedPosition third = Floor.origin(Floor.of(500, NOW - SECOND, NOW + 30 * SECOND), 7);
     assertThat(second.index()).isBetween(first.index() + 100_000, third.index() - 100_000);
     assertThat(second.term()).isBetween(first.term() + 5, third.term() - 5);
+  }
+
+  @Test
+  void aNewMemberReachesTheTermInAFewHundredMessagesForTenYears() {
+    long inTenYears = NOW + 3_650L * 86_400 * SECOND;
+    assertThat(Floor.origin(inTenYears, 7).term() >> 20).isBetween(300L, 350L);
   }
 
   @Test

@@ -359,7 +359,7 @@ public final class RaftCore {
   private void approachTerm(Message message, boolean known) {
     boolean ignored = message instanceof VoteRequest request && election.ignores(request);
     if (!ignored && (known || replica.memberships.effective().isEmpty())) {
-      roles.toFollower(replica.termTowards(message.term(), MAX_TERM_STEP), 0);
+      roles.toFollower(replica.term() + MAX_TERM_STEP, 0);
     }
   }
 

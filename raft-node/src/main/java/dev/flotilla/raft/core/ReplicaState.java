@@ -62,15 +62,6 @@ final class ReplicaState {
     return voteState.term();
   }
 
-  /**
-   * The next term on the way to one that is more than a step ahead. A replica that waits to join
-   * takes longer steps, because a restored group begins at a term of about 2^34.
-   */
-  long termTowards(long target, long step) {
-    return term()
-        + Math.min(target - term(), memberships.effective().isEmpty() ? step << 12 : step);
-  }
-
   Quorum quorum() {
     return memberships.quorum();
   }

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Groups that are founded on a given state. */
 final class SeedsTest {
   private static final long INDEX = 1_800_000_000_000_000L;
-  private static final long TERM = 18_000_000_000L;
+  private static final long TERM = 60_000_000;
   private static final SeedId ID = SeedId.newBuilder().setGroup(GROUP).setIndex(INDEX).build();
 
   /** A checkpoint of {@link RegisterMachine} in which {@code a} is {@code old}. */
@@ -122,7 +122,6 @@ final class SeedsTest {
     }
   }
 
-  /** At the step of a member, the term alone would take 17,000 heartbeats. */
   @Test
   void aNodeThatLosesItsDiskCatchesUpWithTheHighTerm() throws IOException {
     try (RuntimeCluster cluster = emptyNodes(1, 3)) {

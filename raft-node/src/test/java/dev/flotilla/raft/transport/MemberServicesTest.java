@@ -96,7 +96,8 @@ final class MemberServicesTest {
 
   @Test
   void everyMethodOfANodeHasARowInTheTableOfRoles() {
-    assertThat(MethodAccess.ROLES.keySet()).isEqualTo(server.methods());
+    // The table also has the services that only a server adds.
+    assertThat(MethodAccess.ROLES.keySet()).containsAll(server.methods());
   }
 
   @Test
