@@ -50,7 +50,10 @@ public final class FolderTarget implements Target {
   private void write(String name, byte[] content) throws IOException {
     NioDisk disk = disk();
     String folder = DiskFiles.parent(name);
-    disk.createDirectories(folder);
+    // One at a time, so that nobody writes into a folder that is not durable yet.
+    synchronized (this) {
+      disk.createDirectories(folder);
+    }
     try {
       DiskFiles.write(disk, name + UNFINISHED, ByteBuffer.wrap(content));
       disk.rename(name + UNFINISHED, name);
