@@ -152,7 +152,8 @@ public final class NioDisk implements Disk {
   private static void createWithParents(Path directory) throws IOException {
     Deque<Path> missing = new ArrayDeque<>();
     for (Path at = directory; at != null && !Files.isDirectory(at); at = at.getParent()) {
-      if (Files.exists(at)) {
+      // Asked again, because another thread may have created the folder meanwhile.
+      if (Files.exists(at) && !Files.isDirectory(at)) {
         throw new FileAlreadyExistsException(at + " is a file, not a folder");
       }
       missing.push(at);
