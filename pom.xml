@@ -458,6 +458,7 @@
               <includes>
                 <include>src/*/java/**/*.java</include>
                 <include>disk/src/main/java/**/*.java</include>
+                <include>history/src/main/java/**/*.java</include>
                 <include>model/src/main/java/**/*.java</include>
               </includes>
               <googleJavaFormat>

@@ -37,6 +37,8 @@
   <properties>
     <!-- The distribution: java -cp 'launcher/target/flotilla/lib/*' dev.flotilla.launcher.Main -->
     <jar.directory>${project.build.directory}/flotilla/lib</jar.directory>
+    <!-- Judges what clients of real processes were told. As sources, so that these tests need not wait for the simulator's. -->
+    <test.fixtures>${project.basedir}/../simulation/history/src/main/java</test.fixtures>
   </properties>
 
   <build>
@@ -68,12 +70,6 @@
         </property>
       </activation>
       <dependencies>
-        <!-- Its history checker judges what clients of real processes were told. -->
-        <dependency>
-          <groupId>dev.flotilla</groupId>
-          <artifactId>flotilla-simulation</artifactId>
-          <scope>test</scope>
-        </dependency>
         <!-- Only for the order of the build: the tests' commands load these jars from their own folder. -->
         <dependency>
           <groupId>dev.flotilla</groupId>

@@ -56,7 +56,7 @@
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Source folders of their own, because tests of raft-node and kv-fsm compile them too. -->
+            <!-- Source folders of their own, because tests of other modules compile them too. -->
             <id>shared-with-tests</id>
             <goals>
               <goal>add-source</goal>
@@ -64,6 +64,7 @@
             <configuration>
               <sources>
                 <source>disk/src/main/java</source>
+                <source>history/src/main/java</source>
                 <source>model/src/main/java</source>
               </sources>
             </configuration>
