@@ -209,7 +209,8 @@ class MembersCommandTest {
         .contains("Every group takes writes");
     assertThat(run.run("watch-cluster", "--count", "1", "-o", "json", config))
         .isEqualTo(ExitCode.DONE);
-    assertThat(run.out()).contains("\"groupsWithoutLeader\":[],\"findings\":[],\"changes\":[]}");
+    assertThat(run.out())
+        .contains("\"groupsWithoutLeader\":[],\"findings\":[],\"hotSlots\":[],\"changes\":[]}");
     assertThat(run.run("verify", config)).isEqualTo(ExitCode.DONE);
     assertThat(run.out()).contains("All replicas have the same state.");
     assertThat(run.run("verify", "-o", "json", config)).isEqualTo(ExitCode.DONE);
