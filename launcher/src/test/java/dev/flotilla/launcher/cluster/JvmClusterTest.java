@@ -138,7 +138,8 @@ class JvmClusterTest {
       Map<String, Double> metrics = new HashMap<>();
       for (String line : text.lines().filter(each -> !each.startsWith("#")).toList()) {
         int space = line.lastIndexOf(' ');
-        assertThat(metrics.put(line.substring(0, space), Double.valueOf(line.substring(space + 1))))
+        String value = line.substring(space + 1).replace("Inf", "Infinity");
+        assertThat(metrics.put(line.substring(0, space), Double.valueOf(value)))
             .as("%s appears once", line)
             .isNull();
       }
