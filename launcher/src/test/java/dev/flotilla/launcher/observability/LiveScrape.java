@@ -72,7 +72,8 @@ public record LiveScrape(List<Target> targets) {
       series.add(series("up{" + added + "}", "1", steps));
       for (String sample : target.samples()) {
         int space = sample.lastIndexOf(' ');
-        String value = sample.substring(space + 1);
+        // promtool's notation has no infinity, which is the age of a backup that was never taken.
+        String value = sample.substring(space + 1).replace("+Inf", "1e12");
         if (!value.equals("NaN") && !value.endsWith("Inf")) {
           series.add(
               series(
