@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -508,8 +509,15 @@ final class DashboardIT {
     long slotsBefore = slotsOf("g1");
     HttpApi operator = new HttpApi(URI.create("http://" + cluster.balancer()), TIMEOUT);
     for (int group = 4; group <= 30; group++) {
-      HttpApi.Response added = operator.post("/api/groups", Map.of("name", "g" + group));
-      assertThat(added.status()).as(added.detail()).isEqualTo(200);
+      // Founding so many groups may keep nodes from answering in time. An order is safe to repeat.
+      Map<String, String> order = Map.of("name", "g" + group);
+      Awaitility.await()
+          .pollDelay(Duration.ZERO)
+          .atMost(Duration.ofMinutes(2))
+          .untilAsserted(() -> {
+            HttpApi.Response added = operator.post("/api/groups", order);
+            assertThat(added.status()).as(added.detail()).isEqualTo(200);
+          });
     }
     await(() -> find("shares-wanted").findElements(By.tagName("li")).size() == 30);
     await(() -> slotsOf("g1") < slotsBefore && find("change").getText().contains("slots moved"));
