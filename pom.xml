@@ -100,6 +100,8 @@
 
     <!-- Error Prone options: every compilation has the first part, main code also has NullAway. -->
     <errorprone.args>-Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.*</errorprone.args>
+    <!-- More options for main code. The advisory checks take most of the time, so .ci/run leaves them out. -->
+    <errorprone.more>-XepDisableWarningsInGeneratedCode</errorprone.more>
     <!-- Generated messages carry no null annotations, so NullAway must not assume anything of them. -->
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.flotilla -XepOpt:NullAway:UnannotatedSubPackages=dev.flotilla.proto.[a-z]+.v[0-9]+ -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup</nullaway.args>
 
@@ -630,7 +632,7 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne ${errorprone.args} ${nullaway.args}</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.args} ${errorprone.more} ${nullaway.args}</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
