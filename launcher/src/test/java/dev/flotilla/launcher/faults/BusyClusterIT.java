@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -86,9 +87,15 @@ final class BusyClusterIT {
     try (PeriodicStop _ = new PeriodicStop(cluster.ids().stream().map(cluster::node).toList());
         TimedWriters writers = new TimedWriters(cluster.balancerAddress, 4, Duration.ZERO)) {
       watch(reporter, writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(2));
-      assertThat(cluster.view(cluster.ids()).nodes())
-          .as("the nodes have noticed")
-          .allMatch(node -> node.status().getHealth().getPausedShare() > 0.2);
+      // A stopped node may miss one request for its status.
+      for (int id : cluster.ids()) {
+        Awaitility.await("node " + id + " has noticed")
+            .atMost(Duration.ofMinutes(1))
+            .until(() ->
+                cluster.view(cluster.ids()).nodes().stream()
+                    .anyMatch(node ->
+                        node.id() == id && node.status().getHealth().getPausedShare() > 0.2));
+      }
     }
   }
 
