@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
@@ -150,6 +151,9 @@ class DistributionIT {
 
   @Test
   void theSimulatorStartsFromTheCheckout() throws IOException, InterruptedException {
+    assumeTrue(
+        Files.isDirectory(Path.of("../simulation/target/flotilla")),
+        "this build leaves out the simulator");
     TestCluster.Ran simulated =
         TestCluster.run(List.of("simulate", "--seeds", "2", "--from", "11"));
     assertThat(simulated.exitCode()).as(simulated.output()).isZero();
