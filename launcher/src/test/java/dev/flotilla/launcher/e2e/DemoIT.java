@@ -22,8 +22,11 @@ class DemoIT {
     TestCluster.Ran ran =
         TestCluster.run(List.of("demo", "--base-port", Integer.toString(port), "-o", "json"));
     assertThat(ran.exitCode()).as(ran.output()).isEqualTo(ExitCode.DONE);
-    assertThat(ran.output().lines()).hasSize(1);
-    JsonNode found = JsonMapper.builder().build().readTree(ran.output());
+    // The output includes standard error, where a slow move shows its progress.
+    List<String> lines =
+        ran.output().lines().filter(line -> !line.contains(" slots moved")).toList();
+    assertThat(lines).hasSize(1);
+    JsonNode found = JsonMapper.builder().build().readTree(lines.getFirst());
     assertThat(found.path("found").asInt()).isEqualTo(300).isEqualTo(found.path("keys").asInt());
     assertThat(found.path("nextLeader").asString()).isNotEqualTo(found.path("killed").asString());
     assertThat(found.path("replicas"))
