@@ -45,12 +45,13 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
   }
 
   private static String reason(Throwable failure) {
-    if (DiscoveryException.isRefusedConnection(failure)) {
-      return "nothing listens there";
+    // First, because the JDK gives a handshake that times out a ConnectException as its cause.
+    if (failure instanceof HttpTimeoutException
+        || failure.getCause() instanceof HttpTimeoutException) {
+      return DiscoveryException.NO_ANSWER;
     }
-    Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-    return cause instanceof HttpTimeoutException
-        ? DiscoveryException.NO_ANSWER
+    return DiscoveryException.isRefusedConnection(failure)
+        ? "nothing listens there"
         : TlsFailures.describe(failure).orElse("this is not a Flotilla balancer");
   }
 

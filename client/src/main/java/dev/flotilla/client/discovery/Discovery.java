@@ -89,7 +89,10 @@ public final class Discovery {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
           // The last attempt may be too short for an answer; its timeout must not hide the real
           // reason.
-          if (failures.get(i) == null || !DiscoveryException.NO_ANSWER.equals(cause.getMessage())) {
+          boolean cutShort =
+              DiscoveryException.NO_ANSWER.equals(cause.getMessage())
+                  || environment.ticker().nanoTime() - deadlineNanos >= 0;
+          if (failures.get(i) == null || !cutShort) {
             failures.set(i, source + ": " + cause.getMessage());
           }
           return null;

@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -17,6 +18,16 @@ class BalancerSourceTest {
     expect(401, "it requires a login; connect with TLS and a client certificate (HTTP 401)");
     expect(403, "it denies access (HTTP 403)");
     expect(404, "this is not a Flotilla balancer (HTTP 404)");
+  }
+
+  @Test
+  void aSlowHandshakeIsNotMistakenForAClosedPort() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        HttpClient http = HttpClient.newHttpClient()) {
+      URI url = URI.create("https://127.0.0.1:" + silent.getLocalPort());
+      assertThatThrownBy(() -> new BalancerSource(url, http).ask(Duration.ofMillis(200)).join())
+          .hasRootCauseMessage(DiscoveryException.NO_ANSWER);
+    }
   }
 
   private static void expect(int status, String message) throws IOException {

@@ -98,6 +98,21 @@ class DiscoveryTest {
   }
 
   @Test
+  void anAttemptThatTheDeadlineCutsShortDoesNotHideTheReason() {
+    LayoutSource refusing = source("it requires TLS");
+    LayoutSource slowLater =
+        timeout -> {
+          if (nowNanos == 0) {
+            return refusing.ask(timeout);
+          }
+          nowNanos += timeout.toNanos();
+          return CompletableFuture.failedFuture(new DiscoveryException("half a handshake"));
+        };
+    assertThatThrownBy(() -> find(null, slowLater).join())
+        .hasMessageEndingWith(": it requires TLS");
+  }
+
+  @Test
   void anotherClusterAndHalfAClusterAreNotTaken() {
     assertThatThrownBy(() -> find("c2", source(LAYOUT.toProto())).join())
         .hasMessageContaining("it belongs to cluster 'c1', not to 'c2'");

@@ -65,6 +65,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -537,17 +538,20 @@ class SecureClusterTest {
   void aJavaClientWithoutTheRightCertificateIsToldTheCause() throws Exception {
     String node = config.node(1).grpc().advertise().toString();
     String balancer = config.balancer().advertise().toString();
-    assertThat(refusal(FlotillaClient.builder(node, "http://" + balancer, "https://" + balancer)))
+    CertificateFiles expired = issue(Role.CLIENT, "expired", Duration.ofMinutes(-30));
+    CertificateFiles user = issue(Role.USER, "ann", YEAR);
+    // A refused client tries until its time is up, so all three try at once.
+    Future<String> withNone =
+        refusal(FlotillaClient.builder(node, "http://" + balancer, "https://" + balancer));
+    Future<String> withExpired = refusal(withTls(expired, node));
+    Future<String> withUsers = refusal(withTls(user, node));
+    assertThat(withNone.get())
         .contains(
             node + ": it requires TLS",
             "http://" + balancer + ": it requires TLS",
             "https://" + balancer + ": its certificate is not trusted");
-
-    CertificateFiles expired = issue(Role.CLIENT, "expired", Duration.ofMinutes(-30));
-    assertThat(refusal(withTls(expired, node))).contains("refuses this client's certificate");
-
-    CertificateFiles user = issue(Role.USER, "ann", YEAR);
-    assertThat(refusal(withTls(user, node))).contains("the certificate is of", "user/ann");
+    assertThat(withExpired.get()).contains("refuses this client's certificate");
+    assertThat(withUsers.get()).contains("the certificate is of", "user/ann");
     try (FlotillaClient java = withTls(user, "https://" + balancer).connect()) {
       assertThat(catchThrowable(() -> java.withTimeout(Duration.ofSeconds(3)).put("java", "x")))
           .isInstanceOf(NotAppliedException.class)
@@ -566,9 +570,10 @@ class SecureClusterTest {
         .tls(files.authorities(), files.certificate(), files.key());
   }
 
-  private static String refusal(FlotillaClientBuilder builder) {
-    return catchThrowable(() -> builder.connectTimeout(Duration.ofSeconds(2)).connect())
-        .getMessage();
+  private static Future<String> refusal(FlotillaClientBuilder builder) {
+    builder.connectTimeout(Duration.ofSeconds(8));
+    return CompletableFuture.supplyAsync(
+        () -> catchThrowable(builder::connect).getMessage(), Thread.ofPlatform()::start);
   }
 
   @Test

@@ -166,11 +166,11 @@ class FlotillaClientTest {
   void whereNoClusterIsTheMessageSaysSoForEachAddress() {
     assertThatThrownBy(() ->
             FlotillaClient.builder("127.0.0.1:1", "http://127.0.0.1:1")
-                .connectTimeout(Duration.ofMillis(300))
+                .connectTimeout(Duration.ofSeconds(2))
                 .connect())
         .isInstanceOf(NotAppliedException.class)
         .hasMessage(
-            "no cluster was found within 300 ms. 127.0.0.1:1: nothing listens there;"
+            "no cluster was found within 2000 ms. 127.0.0.1:1: nothing listens there;"
                 + " http://127.0.0.1:1: nothing listens there");
     assertThatThrownBy(() -> FlotillaClient.connect("localhost"))
         .isInstanceOf(IllegalArgumentException.class)
