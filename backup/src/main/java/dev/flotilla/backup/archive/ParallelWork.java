@@ -12,7 +12,7 @@ import java.util.concurrent.Executor;
 /**
  * Works on a few items at once, and hands over the results in order. The width bounds the memory.
  *
- * @param width how many items are begun and not yet handed over
+ * @param width how many items are started and not yet handed over
  */
 public record ParallelWork(Executor executor, int width) {
   /** One item after the other, on the caller's thread. */
@@ -32,11 +32,11 @@ public record ParallelWork(Executor executor, int width) {
   public <I, R> void forEach(List<I> items, Task<I, R> task, Receiver<I, R> receiver)
       throws IOException {
     Deque<CompletableFuture<R>> running = new ArrayDeque<>();
-    int begun = 0;
+    int started = 0;
     try {
       for (I item : items) {
-        while (begun < items.size() && running.size() < width) {
-          I next = items.get(begun++);
+        while (started < items.size() && running.size() < width) {
+          I next = items.get(started++);
           running.add(CompletableFuture.supplyAsync(() -> unchecked(task, next), executor));
         }
         receiver.accept(item, await(running.remove()));

@@ -75,7 +75,7 @@ final class ForgottenMoves implements RecoveryPlan {
   @Override
   public List<String> describe() {
     return List.of(
-        "meta has a majority, but has forgotten moves that the groups have begun or finished.",
+        "meta has a majority, but has forgotten moves that the groups have started or finished.",
         "Its table is corrected from the groups, and the open moves are finished or aborted.",
         "No replica is stopped, and no write is lost.");
   }

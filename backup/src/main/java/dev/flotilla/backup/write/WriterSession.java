@@ -48,7 +48,7 @@ public final class WriterSession implements AutoCloseable {
     if (found.isPresent() && !found.get().getLease().equals(leaseName)) {
       throw new ArchiveException(
           ArchiveException.Reason.REFUSED,
-          "another writer has just begun to use " + found.get().getLease() + ". Try again");
+          "another writer has just started to use " + found.get().getLease() + ". Try again");
     }
     inventory =
         found.orElse(Inventory.newBuilder().setCluster(cluster).setLease(leaseName).build());

@@ -234,8 +234,8 @@ final class ModelNodes implements RecoveryPorts {
     }
 
     @Override
-    public CompletableFuture<?> begin(Seed begun) {
-      seed = begun;
+    public CompletableFuture<?> begin(Seed started) {
+      seed = started;
       return DONE;
     }
 

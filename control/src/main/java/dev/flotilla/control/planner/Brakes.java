@@ -274,7 +274,7 @@ final class Brakes {
         : FREE;
   }
 
-  /** Whoever changed the members, the planner or an operator. */
+  /** It follows every change of members, by the planner or by an operator. */
   Optional<String> membersCooldown(DraftGroup group) {
     var layout = draft.state.groups().get(group.id);
     boolean unseen =
@@ -285,7 +285,7 @@ final class Brakes {
         : FREE;
   }
 
-  /** Whoever asked for the transfer. A leader that an election has chosen may move at once. */
+  /** It follows every transfer. A leader that an election has chosen may move at once. */
   Optional<String> leaderCooldown(DraftGroup group) {
     long sinceMillis =
         group.replicas.values().stream()

@@ -62,7 +62,7 @@ public final class RestartPermit {
     this.token = token;
   }
 
-  /** The restart that was begun and not ended, by anybody. */
+  /** The restart that was started and not ended, by anybody. */
   public Optional<Restart> current() {
     return store.read().join().restart();
   }

@@ -149,7 +149,7 @@ public final class ClusterState {
     return record(StateKeys.RESHARDING, Resharding.parser());
   }
 
-  /** The last restart that was begun and not ended, even if it has expired. */
+  /** The last restart that was started and not ended, even if it has expired. */
   public Optional<Restart> restart() {
     return record(StateKeys.RESTART, Restart.parser()).filter(restart -> restart.getNode() != 0);
   }

@@ -102,7 +102,7 @@ public final class InitCommand implements Callable<Integer> {
   static void requireNoRestore(ClusterView view) {
     if (view.nodes().stream().anyMatch(node -> node.status().getGeneration() != 0)) {
       throw NewCluster.refused(
-          "a restore has begun on these nodes.",
+          "a restore has started on these nodes.",
           "Repeat flotilla restore to finish it, or start the nodes again with empty folders.");
     }
   }

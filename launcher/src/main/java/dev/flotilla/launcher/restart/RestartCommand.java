@@ -206,12 +206,12 @@ public final class RestartCommand implements Callable<Integer> {
     try (RestartConnection cluster = connect(options)) {
       Node node = RestartSteps.find(cluster.view(), name);
       RestartSteps steps = steps(cluster, options);
-      Optional<Restart> begun = steps.current().filter(it -> it.getNode() == node.id());
+      Optional<Restart> started = steps.current().filter(it -> it.getNode() == node.id());
       // Without a permit, as when this is repeated, any process of the node will do.
       steps.awaitReturn(
-          node, begun.orElse(Restart.newBuilder().setNode(node.id()).build()), () -> {});
-      if (begun.isPresent()) {
-        steps.release(begun.get());
+          node, started.orElse(Restart.newBuilder().setNode(node.id()).build()), () -> {});
+      if (started.isPresent()) {
+        steps.release(started.get());
       }
     }
     terminal.line(name + " is back and has caught up.");
@@ -227,12 +227,12 @@ public final class RestartCommand implements Callable<Integer> {
     try (RestartConnection cluster = connect(options)) {
       Node node = RestartSteps.find(cluster.view(), name);
       RestartSteps steps = steps(cluster, options);
-      Optional<Restart> begun = steps.current().filter(it -> it.getNode() == node.id());
-      if (begun.isPresent()) {
-        steps.release(begun.get());
+      Optional<Restart> started = steps.current().filter(it -> it.getNode() == node.id());
+      if (started.isPresent()) {
+        steps.release(started.get());
       }
       terminal.line(
-          begun.isPresent()
+          started.isPresent()
               ? "The restart of " + name + " is cancelled."
               : "No restart of " + name + " is under way.");
     }

@@ -154,7 +154,7 @@ final class RestartSteps {
     }
   }
 
-  /** The restart that somebody has begun and not ended. */
+  /** The restart that somebody has started and not ended. */
   Optional<Restart> current() throws InterruptedException {
     AtomicReference<Restart> found = new AtomicReference<>();
     requireMeta(() -> cluster.permit().current().ifPresent(found::set));

@@ -199,10 +199,10 @@ public final class RestoreCommand implements Callable<Integer> {
     List<Seed> seeds;
     if (interrupted.isPresent()) {
       seeds = interrupted.get();
-      String begun = seeds.getFirst().getSource();
-      if (!begun.equals(source.description())) {
+      String earlier = seeds.getFirst().getSource();
+      if (!earlier.equals(source.description())) {
         throw NewCluster.refused(
-            "an interrupted restore has already founded groups on " + begun + ".",
+            "an interrupted restore has already founded groups on " + earlier + ".",
             "Finish that one with --to, or start the nodes again with empty folders.");
       }
       say("An earlier run has sent all groups to the nodes. This one finishes it.");

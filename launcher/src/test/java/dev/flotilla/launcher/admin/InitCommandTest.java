@@ -269,9 +269,10 @@ class InitCommandTest {
   void nodesOnWhichARestoreHasBegunAreNotBootstrapped() {
     NodeStatus.Builder node = NodeStatus.newBuilder().setNode(1);
     InitCommand.requireNoRestore(view(Map.of("a:1", new NodeAnswer.Answered(node.build()))));
-    ClusterView begun = view(Map.of("a:1", new NodeAnswer.Answered(node.setGeneration(7).build())));
-    assertThatThrownBy(() -> InitCommand.requireNoRestore(begun))
-        .hasMessage("Nothing was changed: a restore has begun on these nodes.");
+    ClusterView restoring =
+        view(Map.of("a:1", new NodeAnswer.Answered(node.setGeneration(7).build())));
+    assertThatThrownBy(() -> InitCommand.requireNoRestore(restoring))
+        .hasMessage("Nothing was changed: a restore has started on these nodes.");
   }
 
   private static ClusterView view(Map<String, NodeAnswer> answers) {

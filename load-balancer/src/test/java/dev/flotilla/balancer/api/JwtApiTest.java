@@ -52,7 +52,7 @@ final class JwtApiTest {
             .toList();
     assertThat(answers).allMatch(answer -> answer.join() == 401);
     long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
-    // One at the start, one at once, and one for each second that has begun since.
+    // One at the start, one at once, and one for each second that has started since.
     assertThat((long) issuer.fetches.get()).isLessThanOrEqualTo(3 + 2 * seconds);
   }
 

@@ -159,7 +159,7 @@ public final class Seeds {
     Seed seed = incoming.get(id.getGroup());
     if (seed == null || !is(seed, id)) {
       throw new IllegalArgumentException(
-          "the node is not receiving this state: it has restarted, or another command has begun");
+          "the node is not receiving this state: it has restarted, or another command has started");
     }
     return seed;
   }

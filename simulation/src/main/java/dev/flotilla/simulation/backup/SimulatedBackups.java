@@ -88,7 +88,7 @@ public final class SimulatedBackups {
   }
 
   /**
-   * Runs the agent until a time. A step that has begun by then is finished.
+   * Runs the agent until a time. A step that has started by then is finished.
    *
    * @param cluster runs the cluster alone until a time
    */

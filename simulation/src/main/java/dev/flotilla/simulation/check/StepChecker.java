@@ -59,7 +59,7 @@ public final class StepChecker {
   private final NodeConditions conditions;
   private final VoterChecker voters;
 
-  /** By group: its last transfer of the leadership that has begun. */
+  /** By group: its last transfer of the leadership that has started. */
   private final Map<Integer, Started> transfers = new TreeMap<>();
 
   private long steps;
