@@ -14,6 +14,10 @@
   <name>Flotilla client</name>
   <description>The Java client: finds the cluster, routes by slot, remembers leaders, retries exactly once.</description>
 
+  <properties>
+    <main.release>21</main.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>

@@ -14,6 +14,10 @@
   <name>Flotilla wire protocol</name>
   <description>The messages and services of the wire, and the slot hash both sides must agree on.</description>
 
+  <properties>
+    <main.release>21</main.release>
+  </properties>
+
   <dependencies>
     <!-- The runtime of the generated messages. -->
     <dependency>

@@ -34,6 +34,7 @@
   </dependencies>
 
   <properties>
+    <main.release>21</main.release>
     <!-- Its tests need a cluster, so they are the launcher's. -->
     <maven.test.skip>true</maven.test.skip>
   </properties>

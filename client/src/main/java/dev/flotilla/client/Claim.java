@@ -23,7 +23,7 @@ final class Claim implements AutoCloseable {
   private Claim(KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl) {
     this.calls = calls;
     this.lease = Lease.grant(calls, ttl);
-    this.contender = new Contender(name, value, lease.id(), _ -> false);
+    this.contender = new Contender(name, value, lease.id(), ignored -> false);
   }
 
   /**
@@ -86,7 +86,7 @@ final class Claim implements AutoCloseable {
           }
           contender.recheck();
         }
-        case Step.Acquired _ -> {
+        case Step.Acquired unused -> {
           calls.after(CHECK_INTERVAL.toNanos(), this::checkKey);
           return true;
         }

@@ -124,7 +124,7 @@ final class ClientRuntime implements AutoCloseable {
       List<String> addresses, RouterEnvironment environment) {
     LayoutSources sources = new LayoutSources(addresses, network, credentials);
     return Discovery.askOnce(sources.all(), router.layout().clusterId(), environment)
-        .whenComplete((_, _) -> sources.close());
+        .whenComplete((unusedResult, unusedFailure) -> sources.close());
   }
 
   /** The network has one loop, so tasks run one after another. */
@@ -264,7 +264,7 @@ final class ClientRuntime implements AutoCloseable {
                 .thenApply(KvAnswer.Failed.class::isInstance));
       }
     }
-    failed.values().removeIf(probe -> !await(probe, options, _ -> true));
+    failed.values().removeIf(probe -> !await(probe, options, ignored -> true));
     return List.copyOf(failed.keySet());
   }
 
@@ -276,12 +276,12 @@ final class ClientRuntime implements AutoCloseable {
   WatchPosition currentPosition(CallOptions options) {
     checkMayBlock();
     EpochRound<MvccAnswer> round = watches.askAllGroups(options, /* patient= */ false);
-    var _ = untilClosed(false, round.result(), _ -> round.stop());
+    var unused = untilClosed(false, round.result(), ignored -> round.stop());
     EpochRound.Result<MvccAnswer> result =
         await(
             round.result(),
             options,
-            _ -> {
+            ignored -> {
               round.stop();
               return round.result().join();
             });

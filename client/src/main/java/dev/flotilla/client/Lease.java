@@ -99,7 +99,7 @@ public final class Lease implements AutoCloseable {
     if (revoking.compareAndSet(false, true)) {
       calls
           .submit(Command.newBuilder().setRevokeLease(RevokeLease.newBuilder().setId(id)))
-          .whenComplete((_, _) -> {
+          .whenComplete((unusedResult, unusedFailure) -> {
             calls.leases().remove(this); // after a failure the lease expires
             revoked.complete(null);
           });

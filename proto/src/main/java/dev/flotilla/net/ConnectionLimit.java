@@ -84,7 +84,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
   private synchronized void release(String address) {
     open--;
-    openByAddress.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
+    openByAddress.computeIfPresent(address, (ignored, count) -> count == 1 ? null : count - 1);
   }
 
   private void warn() {

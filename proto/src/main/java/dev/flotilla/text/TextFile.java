@@ -3,6 +3,7 @@ package dev.flotilla.text;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -25,15 +26,17 @@ public final class TextFile {
       if (bytes.length > MAX_BYTES) {
         throw new IOException("it has more than 4 MiB");
       }
-      return new TextLines(new ByteArrayInputStream(bytes), MAX_BYTES).reader().readAllAsString();
+      StringWriter text = new StringWriter();
+      new TextLines(new ByteArrayInputStream(bytes), MAX_BYTES).reader().transferTo(text);
+      return text.toString();
     }
   }
 
   /** Why a file cannot be read. For the most common causes the JDK's message is only the path. */
   public static String why(IOException failure) {
     return switch (failure) {
-      case NoSuchFileException _ -> "there is no such file";
-      case AccessDeniedException _ -> "permission denied";
+      case NoSuchFileException unused -> "there is no such file";
+      case AccessDeniedException unused -> "permission denied";
       default -> String.valueOf(failure.getMessage());
     };
   }

@@ -12,6 +12,8 @@ import java.io.UncheckedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,7 +23,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import java.util.stream.Gatherers;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -104,7 +105,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     if (stored.isEmpty()) {
       return load(key, loader);
     }
-    Object monitor = loading.computeIfAbsent(stored.get(), _ -> new Object());
+    Object monitor = loading.computeIfAbsent(stored.get(), ignored -> new Object());
     synchronized (monitor) {
       try {
         cached = get(key);
@@ -221,11 +222,14 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
 
   @Override
   public void clear() {
-    client
-        .scan(prefix)
-        .map(key -> Request.delete(key.bytes()))
-        .gather(Gatherers.windowFixed(DELETE_BATCH_SIZE))
-        .forEach(deletes -> client.executeAll(deletes).forEach(Outcome::orElseThrow));
+    var keys = client.scan(prefix).iterator();
+    while (keys.hasNext()) {
+      List<Request.Delete> deletes = new ArrayList<>();
+      while (keys.hasNext() && deletes.size() < DELETE_BATCH_SIZE) {
+        deletes.add(Request.delete(keys.next().bytes()));
+      }
+      client.executeAll(deletes).forEach(Outcome::orElseThrow);
+    }
   }
 
   /** Empty for a key that cannot be told from others. Nothing is cached under it. */

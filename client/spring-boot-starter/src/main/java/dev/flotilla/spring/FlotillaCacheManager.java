@@ -30,7 +30,8 @@ public final class FlotillaCacheManager implements CacheManager {
 
   @Override
   public Cache getCache(String name) {
-    return caches.computeIfAbsent(name, _ -> new FlotillaCache(name, client, timeToLive, format));
+    return caches.computeIfAbsent(
+        name, ignored -> new FlotillaCache(name, client, timeToLive, format));
   }
 
   @Override

@@ -65,12 +65,12 @@ public final class Discovery {
       List<LayoutSource> sources, String clusterId, RouterEnvironment environment) {
     Discovery discovery =
         new Discovery(sources, clusterId, Duration.ofNanos(ASK_TIMEOUT_NANOS), environment);
-    var _ = discovery.askEach().thenRun(discovery::fail);
+    var unused = discovery.askEach().thenRun(discovery::fail);
     return discovery.found;
   }
 
   private void queryAll() {
-    var _ = askEach().thenRun(this::retryOrFail);
+    var unused = askEach().thenRun(this::retryOrFail);
   }
 
   private CompletableFuture<Void> askEach() {

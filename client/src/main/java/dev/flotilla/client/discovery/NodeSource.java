@@ -62,7 +62,7 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
                     Status.UNKNOWN.withDescription("an empty answer").asException());
               }
             });
-    var _ = answer.whenComplete((layout, failure) -> channel.shutdownNow());
+    var unused = answer.whenComplete((layout, failure) -> channel.shutdownNow());
     return answer;
   }
 
@@ -90,7 +90,7 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
     // A port with TLS closes a connection in plain text without a word. A handshake tells it from
     // a port of another program.
     return call(channel().useTransportSecurity(), timeout)
-        .handle((_, failure) ->
+        .handle((ignored, failure) ->
             failure == null
                     || (TlsFailures.describe(failure).isPresent()
                         && !TlsFailures.isPlainTextPeer(failure))

@@ -41,7 +41,7 @@ public final class Rediscovery {
       timer.after(
           0,
           () -> {
-            var _ = search.get().whenComplete(this::onResult);
+            var unused = search.get().whenComplete(this::onResult);
           });
     }
   }

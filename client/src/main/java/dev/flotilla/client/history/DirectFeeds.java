@@ -82,7 +82,7 @@ public record DirectFeeds(MvccService service, TaskLoop loop, CallOptions option
       long startNanos = loop.nanoTime();
       loop.whenDone(
           reader.next(cursor, keys, false, options),
-          (result, _) -> {
+          (result, ignored) -> {
             reading = false;
             if (closed) {
               return;

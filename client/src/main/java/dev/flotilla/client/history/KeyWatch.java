@@ -163,7 +163,7 @@ public final class KeyWatch {
    */
   private void lose(String reason) {
     if (round == null && !closed) {
-      var _ = findPosition(() -> listener.missed(position()));
+      var unused = findPosition(() -> listener.missed(position()));
       listener.lost(reason);
     }
   }
@@ -241,7 +241,7 @@ public final class KeyWatch {
       }
       loop.whenDone(
           watches.readState(group),
-          (answer, _) -> {
+          (answer, ignored) -> {
             if (over) {
               return;
             }

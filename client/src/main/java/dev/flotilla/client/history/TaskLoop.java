@@ -42,6 +42,6 @@ public record TaskLoop(Executor executor, RouterEnvironment environment) impleme
 
   /** Like {@code whenCompleteAsync}, but an exception of the action reaches the loop's log. */
   public <T> void whenDone(CompletableFuture<T> future, BiConsumer<T, Throwable> action) {
-    var _ = future.whenComplete((value, error) -> execute(() -> action.accept(value, error)));
+    var unused = future.whenComplete((value, error) -> execute(() -> action.accept(value, error)));
   }
 }

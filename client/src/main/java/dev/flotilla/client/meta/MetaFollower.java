@@ -150,7 +150,7 @@ public final class MetaFollower implements AutoCloseable {
               cursor = gone.oldest().at(0); // reread all keys
               retry();
             }
-            case HistoryReader.Unanswered _ -> {
+            case HistoryReader.Unanswered unused -> {
               if (environment.ticker().nanoTime() - startNanos >= MAX_PAUSE_NANOS) {
                 readHistory(); // the poll timed out; a pause would only delay the next change
               } else {
@@ -179,7 +179,7 @@ public final class MetaFollower implements AutoCloseable {
     if (closed) {
       return;
     }
-    var _ =
+    var unused =
         request
             .get()
             .thenAccept(answer -> {

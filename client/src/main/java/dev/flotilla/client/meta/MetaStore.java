@@ -78,7 +78,7 @@ public final class MetaStore {
                 yield read.result();
               }
               case KvAnswer.Failed failed -> throw new MetaException(failed);
-              case MvccAnswer.Executed _ ->
+              case MvccAnswer.Executed unused ->
                   throw new IllegalStateException("got a command result for a query");
             });
   }
@@ -138,7 +138,7 @@ public final class MetaStore {
                     : OptionalLong.empty();
               }
               case KvAnswer.Failed failed -> throw new MetaException(failed);
-              case MvccAnswer.Read _ ->
+              case MvccAnswer.Read unused ->
                   throw new IllegalStateException("got a query result for a command");
             });
   }

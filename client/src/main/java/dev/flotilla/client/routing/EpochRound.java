@@ -126,7 +126,9 @@ public final class EpochRound<A> {
   private Runnable afterPause(int group) {
     long pauseNanos =
         pausesNanos.merge(
-            group, FIRST_PAUSE_NANOS, (last, _) -> Math.min(MAX_PAUSE_NANOS, last + last / 4));
+            group,
+            FIRST_PAUSE_NANOS,
+            (last, ignored) -> Math.min(MAX_PAUSE_NANOS, last + last / 4));
     return () -> timer.after(pauseNanos, () -> askAgain(group));
   }
 
@@ -139,7 +141,7 @@ public final class EpochRound<A> {
   }
 
   private void ask(int group) {
-    var _ =
+    var unused =
         question
             .ask(group)
             .thenAccept(answer -> {

@@ -30,7 +30,7 @@ record KeyspaceRequest(MvccRequest request, int level) implements GroupRequest<M
   @Override
   public Op op() {
     return switch (request) {
-      case MvccRequest.Execute _ -> Op.MVCC_COMMAND;
+      case MvccRequest.Execute unused -> Op.MVCC_COMMAND;
       case MvccRequest.Read read -> read.minIndex() > 0 ? Op.MVCC_WATCH : Op.MVCC_QUERY;
     };
   }
@@ -103,10 +103,10 @@ record KeyspaceRequest(MvccRequest request, int level) implements GroupRequest<M
   public MvccAnswer decode(int group, Reply reply) throws InvalidProtocolBufferException {
     long term = reply.getTerm();
     return switch (request) {
-      case MvccRequest.Read _ ->
+      case MvccRequest.Read unused ->
           new MvccAnswer.Read(
               group, term, reply.getIndex(), QueryResult.parseFrom(reply.getResult()));
-      case MvccRequest.Execute _ -> {
+      case MvccRequest.Execute unused -> {
         CommandResult result = CommandResult.parseFrom(reply.getResult());
         yield result.getStatus() == Status.STATUS_SESSION_EXPIRED
             ? SlotRequest.sessionExpired(group, term)

@@ -92,7 +92,7 @@ public record RangeDelete(KvService service, MergingScan lists) {
             .map(delete -> service.execute(delete, options))
             .toList();
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-        .thenCompose(_ ->
+        .thenCompose(ignored ->
             delete(keys.subList(answers.size(), keys.size()), count(before, answers), options));
   }
 

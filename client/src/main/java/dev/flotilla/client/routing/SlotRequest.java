@@ -108,7 +108,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setReturnValue(touch.returnValue()))
               .build()
               .toByteString();
-      case KvRequest.Probe _ ->
+      case KvRequest.Probe unused ->
           commandOf(identity).setTick(Tick.getDefaultInstance()).build().toByteString();
       case KvRequest.Get get ->
           Query.newBuilder()

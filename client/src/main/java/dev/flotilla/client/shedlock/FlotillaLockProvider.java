@@ -92,7 +92,7 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
       return execute(Request.touch(key, longer.getLockAtMostFor()).ifRevision(revision))
-          .map(_ -> new Held(longer, revision));
+          .map(ignored -> new Held(longer, revision));
     }
   }
 }
