@@ -38,6 +38,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -204,6 +206,30 @@ final class ClientRuntime implements AutoCloseable {
           default -> router.execute(request, options);
         };
     return untilClosed(request.command(), answer, answer::complete);
+  }
+
+  /** Starts requests together, so that their writes can share commands. */
+  List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
+    // A caller's numbers depend on the positions, so its writes start in turn with the reads.
+    List<KvRequest> writes =
+        options.identity() == null
+            ? requests.stream().filter(KvRequest::command).toList()
+            : List.of();
+    List<CompletableFuture<KvAnswer>> written = router.executeAll(writes, options);
+    var unused =
+        untilClosed(
+            true,
+            CompletableFuture.allOf(written.toArray(CompletableFuture[]::new)),
+            closing -> written.forEach(answer -> answer.complete(closing)));
+    Iterator<CompletableFuture<KvAnswer>> next = written.iterator();
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    for (KvRequest request : requests) {
+      answers.add(
+          request.command() && next.hasNext()
+              ? next.next()
+              : execute(request, options.numbered(answers.size())));
+    }
+    return answers;
   }
 
   CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {

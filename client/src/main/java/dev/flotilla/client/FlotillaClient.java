@@ -7,11 +7,11 @@ import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A client of a Flotilla cluster. It finds the cluster through any node or balancer, sends each
@@ -386,11 +386,20 @@ public final class FlotillaClient implements AutoCloseable {
     cluster.checkMayBlock();
     List<CompletableFuture<Outcome<T>>> submitted = new ArrayList<>(requests.size());
     List<Outcome<T>> outcomes = new ArrayList<>(requests.size());
-    for (int i = 0; i < requests.size(); i++) {
-      if (i >= MAX_IN_FLIGHT) {
+    while (submitted.size() < requests.size()) {
+      int from = submitted.size();
+      List<? extends Request<T>> part =
+          requests.subList(from, Math.min(requests.size(), from + MAX_IN_FLIGHT / 2));
+      while (from + part.size() - outcomes.size() > MAX_IN_FLIGHT) {
         awaitNext(requests, submitted, outcomes);
       }
-      submitted.add(submit(requests.get(i), numbered(i)));
+      Iterator<CompletableFuture<KvAnswer>> answers =
+          cluster
+              .executeAll(part.stream().map(Request::operation).toList(), options.numbered(from))
+              .iterator();
+      for (Request<T> request : part) {
+        submitted.add(answers.next().thenApply(answer -> outcome(request, answer)));
+      }
     }
     while (outcomes.size() < submitted.size()) {
       awaitNext(requests, submitted, outcomes);
@@ -404,13 +413,6 @@ public final class FlotillaClient implements AutoCloseable {
       List<Outcome<T>> outcomes) {
     int next = outcomes.size();
     outcomes.add(cluster.await(requests.get(next), submitted.get(next), options));
-  }
-
-  private CallOptions numbered(int offset) {
-    @Nullable CallerIdentity identity = options.identity();
-    return identity == null
-        ? options
-        : new CallOptions(options.timeoutNanos(), identity.withSeq(identity.seq() + offset));
   }
 
   /**
@@ -427,11 +429,9 @@ public final class FlotillaClient implements AutoCloseable {
    * }
    */
   public <T> CompletableFuture<Outcome<T>> submit(Request<T> request) {
-    return submit(request, options);
-  }
-
-  private <T> CompletableFuture<Outcome<T>> submit(Request<T> request, CallOptions call) {
-    return cluster.execute(request.operation(), call).thenApply(answer -> outcome(request, answer));
+    return cluster
+        .execute(request.operation(), options)
+        .thenApply(answer -> outcome(request, answer));
   }
 
   private static <T> Outcome<T> outcome(Request<T> request, KvAnswer answer) {

@@ -7,10 +7,10 @@ import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.AssignSlots;
+import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
-import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.Put;
@@ -20,6 +20,7 @@ import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class CommandExecutor {
   /** Keeps a slot's later revisions far from overflow. */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
+
+  /** Limits the answer that a session stores for a batch. */
+  private static final int MAX_BATCH_WRITES = 1_024;
 
   private final KvState state;
   private final Runnable reclaimSpace;
@@ -84,10 +88,8 @@ final class CommandExecutor {
 
   private CommandResult execute(Command command, boolean fromClient) {
     return switch (command.getOpCase()) {
-      case PUT -> put(command, command.getPut());
-      case DELETE -> delete(command, command.getDelete());
-      case ADD -> add(command, command.getAdd());
-      case TOUCH -> touch(command, command.getTouch());
+      case PUT, DELETE, ADD, TOUCH -> write(command);
+      case BATCH -> batch(command, command.getBatch());
       case ASSIGN_SLOTS ->
           fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
       case TICK -> {
@@ -111,91 +113,123 @@ final class CommandExecutor {
                 && MoveExecutor.freesSpace(bytes)));
   }
 
-  private CommandResult put(Command command, Put put) {
-    if (put.getRestoredRevision() < 0 || put.getRestoredRevision() > MAX_RESTORED_REVISION) {
-      return invalid("the revision is out of range");
+  private CommandResult write(Command command) {
+    return switch (check(command)) {
+      case Refused refused -> refused.answer();
+      case Accepted accepted ->
+          hasSession(command)
+              ? once(command, accepted.slot(), () -> apply(command, accepted).encode())
+              : apply(command, accepted).toProto();
+    };
+  }
+
+  /** A batch takes effect once as a whole, so what it has skipped stays skipped. */
+  private CommandResult batch(Command command, Batch batch) {
+    int slot = batch.getSessionSlot();
+    if (slot < 0 || slot >= Slots.COUNT || batch.getCommandsCount() > MAX_BATCH_WRITES) {
+      return invalid("the batch's slot or size is out of range");
     }
-    if (!isValidTtl(put.getTtlMillis())) {
-      return invalid("the time to live is out of range");
+    if (!state.serves(batch.getSessionSlot())) {
+      return withEpoch(state.refusal(slot));
     }
-    return executeOnKey(
-        command,
-        put.getKey(),
-        put.getCondition(),
-        put.getValue().size(),
-        (slot, key) -> keyValues.put(slot, key, put));
+    return hasSession(command)
+        ? once(command, slot, () -> applyAll(batch))
+        : BatchResult.toProto(applyAll(batch));
   }
 
-  private CommandResult delete(Command command, Delete delete) {
-    return executeOnKey(
-        command,
-        delete.getKey(),
-        delete.getCondition(),
-        0,
-        (slot, key) -> keyValues.delete(slot, key, delete));
-  }
-
-  private CommandResult touch(Command command, Touch touch) {
-    if (!isValidTtl(touch.getTtlMillis())) {
-      return invalid("the time to live is out of range");
+  private byte[] applyAll(Batch batch) {
+    BatchResult results = new BatchResult(batch.getCommandsCount());
+    for (Command command : batch.getCommandsList()) {
+      // Values would make the stored answer large.
+      boolean returnsValue =
+          command.getDelete().getReturnValue() || command.getTouch().getReturnValue();
+      results.add(
+          !returnsValue && check(command) instanceof Accepted accepted
+              ? apply(command, accepted)
+              : null);
     }
-    return executeOnKey(
-        command,
-        touch.getKey(),
-        touch.getCondition(),
-        0,
-        (slot, key) -> keyValues.touch(slot, key, touch));
+    return results.encode();
   }
 
-  private CommandResult add(Command command, Add add) {
-    if (!isValidTtl(add.getTtlMillis())) {
-      return invalid("the time to live is out of range");
+  /** A write after the checks that precede the one for duplicates. */
+  private sealed interface Write {}
+
+  private record Accepted(int slot, ByteString key) implements Write {}
+
+  private record Refused(CommandResult answer) implements Write {
+    Refused(String reason) {
+      this(invalid(reason));
     }
-    return executeOnKey(
-        command,
-        add.getKey(),
-        Condition.getDefaultInstance(),
-        DecimalCounter.MAX_BYTES,
-        (slot, key) -> keyValues.add(slot, key, add));
   }
 
-  private static boolean isValidTtl(long millis) {
-    return millis >= 0 && millis <= RecordFormat.MAX_TTL_MILLIS;
+  private Write check(Command command) {
+    return switch (command.getOpCase()) {
+      case PUT -> {
+        Put put = command.getPut();
+        yield put.getRestoredRevision() < 0 || put.getRestoredRevision() > MAX_RESTORED_REVISION
+            ? new Refused("the revision is out of range")
+            : check(put.getKey(), put.getCondition(), put.getTtlMillis(), put.getValue().size());
+      }
+      case DELETE -> check(command.getDelete().getKey(), command.getDelete().getCondition(), 0, 0);
+      case TOUCH -> {
+        Touch touch = command.getTouch();
+        yield check(touch.getKey(), touch.getCondition(), touch.getTtlMillis(), 0);
+      }
+      case ADD -> {
+        Add add = command.getAdd();
+        yield check(
+            add.getKey(),
+            Condition.getDefaultInstance(),
+            add.getTtlMillis(),
+            DecimalCounter.MAX_BYTES);
+      }
+      case ASSIGN_SLOTS, TICK, BATCH, OP_NOT_SET -> new Refused("not a write to a key");
+    };
   }
 
-  @FunctionalInterface
-  private interface Effect {
-    KeyResult apply(int slot, byte[] dataKey);
-  }
-
-  private CommandResult executeOnKey(
-      Command command, ByteString key, Condition condition, int valueBytes, Effect effect) {
-    OwnedSlots table = state.slotTable();
+  private Write check(ByteString key, Condition condition, long ttlMillis, int valueBytes) {
+    if (ttlMillis < 0 || ttlMillis > RecordFormat.MAX_TTL_MILLIS) {
+      return new Refused("the time to live is out of range");
+    }
     if (key.isEmpty()) {
-      return invalid("the key is empty");
+      return new Refused("the key is empty");
     }
     int slot = Slots.of(key.toByteArray());
     state.countRequest(slot);
     if (!state.serves(slot)) {
-      return withEpoch(state.refusal(slot));
+      return new Refused(withEpoch(state.refusal(slot)));
     }
-    if (key.size() > table.settings().maxKeyBytes()) {
-      return invalid("the key is too long");
+    KvSettings settings = state.slotTable().settings();
+    if (key.size() > settings.maxKeyBytes()) {
+      return new Refused("the key is too long");
     }
-    if (valueBytes > table.settings().maxValueBytes()) {
-      return invalid("the value is too long");
+    if (valueBytes > settings.maxValueBytes()) {
+      return new Refused("the value is too long");
     }
     if (isSetToFalse(condition)) {
-      return invalid("the condition is set to false");
+      return new Refused("the condition is set to false");
     }
-    byte[] dataKey = KeyCodec.data(slot, key);
-    if (command.getClientIdHigh() == 0 && command.getClientIdLow() == 0) {
-      return effect.apply(slot, dataKey).toProto();
-    }
-    return once(command, slot, dataKey, effect);
+    return new Accepted(slot, key);
   }
 
-  private CommandResult once(Command command, int slot, byte[] dataKey, Effect effect) {
+  private KeyResult apply(Command command, Accepted write) {
+    int slot = write.slot();
+    byte[] key = KeyCodec.data(slot, write.key());
+    return switch (command.getOpCase()) {
+      case PUT -> keyValues.put(slot, key, command.getPut());
+      case DELETE -> keyValues.delete(slot, key, command.getDelete());
+      case ADD -> keyValues.add(slot, key, command.getAdd());
+      case TOUCH -> keyValues.touch(slot, key, command.getTouch());
+      case ASSIGN_SLOTS, TICK, BATCH, OP_NOT_SET ->
+          throw new IllegalArgumentException("not a write to a key: " + command.getOpCase());
+    };
+  }
+
+  private static boolean hasSession(Command command) {
+    return command.getClientIdHigh() != 0 || command.getClientIdLow() != 0;
+  }
+
+  private CommandResult once(Command command, int slot, Supplier<byte[]> effect) {
     SessionTable.Answer answer =
         sessions.once(
             new SessionTable.NumberedCommand(
@@ -203,9 +237,16 @@ final class CommandExecutor {
                 command.getSeq(),
                 command.getAckedBelow(),
                 fingerprints ? CommandFingerprint.of(command) : ExecutedCommand.NO_FINGERPRINT),
-            () -> effect.apply(slot, dataKey).encode());
+            effect);
     return switch (answer) {
-      case SessionTable.Given given -> KeyResult.decode(given.bytes()).toProto();
+      // Fingerprints can collide, and those of format 1 match every command.
+      case SessionTable.Given given
+          when BatchResult.isOfBatch(given.bytes()) != command.hasBatch() ->
+          invalid("this client has sent another command with the number " + command.getSeq());
+      case SessionTable.Given given ->
+          command.hasBatch()
+              ? BatchResult.toProto(given.bytes())
+              : KeyResult.decode(given.bytes()).toProto();
       case SessionTable.Expired _ ->
           CommandResult.newBuilder().setStatus(Status.STATUS_SESSION_EXPIRED).build();
       case SessionTable.Invalid invalid -> invalid(invalid.reason());

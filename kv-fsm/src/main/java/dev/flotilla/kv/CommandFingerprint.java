@@ -21,10 +21,19 @@ final class CommandFingerprint {
   private CommandFingerprint() {}
 
   /**
-   * @param command with an operation on a key
+   * @param command with an operation on a key, or a batch
    */
   static int of(Command command) {
-    HashStream64 hash = XXH3.hashStream().putInt(command.getOpCase().getNumber());
+    HashStream64 hash = XXH3.hashStream();
+    operation(hash, command);
+    for (Command write : command.getBatch().getCommandsList()) {
+      operation(hash, write);
+    }
+    return (int) hash.getAsLong();
+  }
+
+  private static void operation(HashStream64 hash, Command command) {
+    hash.putInt(command.getOpCase().getNumber());
     switch (command.getOpCase()) {
       case PUT -> {
         Put put = command.getPut();
@@ -51,10 +60,8 @@ final class CommandFingerprint {
             .putLong(touch.getTtlMillis())
             .putBoolean(touch.getReturnValue());
       }
-      case ASSIGN_SLOTS, TICK, OP_NOT_SET ->
-          throw new IllegalArgumentException("no command on a key: " + command.getOpCase());
+      case ASSIGN_SLOTS, TICK, BATCH, OP_NOT_SET -> {} // in a batch they are skipped
     }
-    return (int) hash.getAsLong();
   }
 
   private static HashStream64 bytes(HashStream64 hash, ByteString bytes) {

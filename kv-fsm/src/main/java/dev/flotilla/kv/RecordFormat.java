@@ -22,9 +22,10 @@ import dev.flotilla.kv.state.StateDigest;
  * </pre>
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code
- * fingerprint code&lt;&lt;1|existed (1) revision [number (8)] [value]}. Numbers in keys are big
- * endian, so that keys sort by number. Numbers in values are varints (7 bits per byte, low first)
- * unless a width is given. Times are milliseconds of the replicated clock, 0 = never.
+ * fingerprint code&lt;&lt;1|existed (1) revision [number (8)] [value]}; that of a batch has a
+ * {@link BatchResult} after the fingerprint. Numbers in keys are big endian, so that keys sort by
+ * number. Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times
+ * are milliseconds of the replicated clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
  * slot can be moved or dropped as one range. Types 0x30 to 0x4F are reserved for locks and

@@ -8,8 +8,8 @@
  * {@code Transfers} is the replicated state of both directions.
  *
  * <p>A replica stops at a node's own command that it does not know. A client's unknown command is
- * refused by every replica alike, so a client cannot stop one. A new command for clients therefore
- * needs an own command that switches it on: older replicas stop there instead of diverging.
+ * refused, so a client cannot stop a replica. Clients therefore send a new command, such as {@code
+ * Batch}, only at the level that brought it: by then no older replica can join.
  */
 @NullMarked
 package dev.flotilla.kv;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.AssignSlots;
+import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
@@ -85,6 +86,15 @@ final class Commands {
                 .setCondition(condition)
                 .setTtlMillis(ttlMillis)
                 .setReturnValue(returnValue))
+        .build();
+  }
+
+  static Command batch(int sessionSlot, Command... writes) {
+    return Command.newBuilder()
+        .setBatch(
+            Batch.newBuilder()
+                .setSessionSlot(sessionSlot)
+                .addAllCommands(java.util.List.of(writes)))
         .build();
   }
 

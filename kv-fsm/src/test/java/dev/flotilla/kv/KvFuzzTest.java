@@ -26,6 +26,7 @@ class KvFuzzTest {
           Commands.from(3, 4, 2, Commands.put("a", "value")),
           Commands.from(3, 5, 2, Commands.add("n", 7)),
           Commands.delete("a", Commands.IF_PRESENT),
+          Commands.from(3, 6, 2, Commands.batch(9, Commands.put("a", "1"), Commands.add("n", 7))),
           Commands.tick(),
           Commands.assign(2, new SlotRange(0, 16_384)));
   private static final List<Query> QUERIES =

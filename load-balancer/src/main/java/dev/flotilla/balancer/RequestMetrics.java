@@ -156,6 +156,9 @@ public final class RequestMetrics implements RouterEvents {
   }
 
   private void count(Op op, GroupAnswer answer) {
+    if (op == Op.BATCH) {
+      return;
+    }
     increment(
         answer.group(),
         meters -> {

@@ -16,6 +16,9 @@ import java.util.Optional;
 public final class TextLines {
   private static final String BYTE_ORDER_MARK = "\ufeff";
 
+  /** What a lenient decoder, which is many times faster, makes of a wrong byte. */
+  private static final char REPLACEMENT_CHARACTER = '\ufffd';
+
   private final InputStream in;
   private final int maxLineBytes;
   private final byte[] buffer = new byte[8_192];
@@ -64,9 +67,7 @@ public final class TextLines {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     while (peek() >= 0) {
       int from = position;
-      while (position < limit && buffer[position] != '\n' && buffer[position] != '\r') {
-        position++;
-      }
+      position = lineEnd(from);
       if (line.size() <= maxLineBytes) {
         line.write(buffer, from, position - from);
       }
@@ -87,6 +88,15 @@ public final class TextLines {
     String text = decode(line.toByteArray());
     // Files that were joined have their marks at the start of later lines.
     return Optional.of(text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text);
+  }
+
+  /** The position of the next CR or LF, or the end of the buffer. */
+  private int lineEnd(int from) {
+    int at = from;
+    while (at < limit && buffer[at] != '\n' && buffer[at] != '\r') {
+      at++;
+    }
+    return at;
   }
 
   /** Reads a CR or LF. False if it is a CR that belongs to the line. */
@@ -111,6 +121,10 @@ public final class TextLines {
   }
 
   private String decode(byte[] line) throws BadLineException {
+    String lenient = new String(line, StandardCharsets.UTF_8);
+    if (lenient.indexOf(REPLACEMENT_CHARACTER) < 0) {
+      return lenient;
+    }
     ByteBuffer bytes = ByteBuffer.wrap(line);
     CharBuffer text = CharBuffer.allocate(line.length);
     if (StandardCharsets.UTF_8.newDecoder().decode(bytes, text, true).isError()) {
@@ -126,19 +140,22 @@ public final class TextLines {
   /** The remaining lines, each with an LF. A read never goes beyond the end of a line. */
   public Reader reader() {
     return new Reader() {
-      private CharBuffer line = CharBuffer.allocate(0);
+      private String line = "";
+      private int at;
 
       @Override
       public int read(char[] into, int offset, int length) throws IOException {
-        if (!line.hasRemaining()) {
+        if (at == line.length()) {
           Optional<String> next = next();
           if (next.isEmpty()) {
             return -1;
           }
-          line = CharBuffer.wrap(next.get() + "\n");
+          line = next.get() + "\n";
+          at = 0;
         }
-        int count = Math.min(length, line.remaining());
-        line.get(into, offset, count);
+        int count = Math.min(length, line.length() - at);
+        line.getChars(at, at + count, into, offset);
+        at += count;
         return count;
       }
 

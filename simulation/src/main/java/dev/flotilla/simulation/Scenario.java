@@ -40,7 +40,9 @@ public record Scenario(
     /** Health and the planner. */
     PLANNER,
     /** The service of {@code backup run}, and a chain of writes. */
-    BACKUPS
+    BACKUPS,
+    /** Clients send their writes in batches. */
+    BATCHES
   }
 
   public Scenario {
@@ -56,6 +58,13 @@ public record Scenario(
       List<Fault> faults,
       int chaosMillis) {
     this(seed, store, cluster, links, workload, faults, chaosMillis, EnumSet.noneOf(Service.class));
+  }
+
+  /** The same run, with one more part of the product. */
+  public Scenario with(Service service) {
+    Set<Service> more = EnumSet.of(service);
+    more.addAll(services);
+    return new Scenario(seed, store, cluster, links, workload, faults, chaosMillis, more);
   }
 
   Scenario withFaults(List<Fault> others) {

@@ -37,6 +37,9 @@ public final class Scenarios {
     if (profile == Profile.BACKUP) {
       return BackupScenarios.draw(seed, profile);
     }
+    if (profile == Profile.BATCHES) {
+      return ElasticScenarios.draw(seed, profile).with(Scenario.Service.BATCHES);
+    }
     if (profile.store == Store.BOTH) {
       return ElasticScenarios.draw(seed, profile);
     }
@@ -167,7 +170,9 @@ public final class Scenarios {
      */
     PLACEMENT(Store.BOTH, placementFaults(), true),
     /** Backups while slots move. Replicas stay, because each carries its group's time. */
-    BACKUP(Store.BOTH, backupFaults(), true);
+    BACKUP(Store.BOTH, backupFaults(), true),
+    /** As {@link #ELASTIC}, with writes in batches. */
+    BATCHES(Store.BOTH, ELASTIC.faults, true);
 
     private final Store store;
     final Set<Fault.Kind> faults;

@@ -79,6 +79,9 @@ public final class Simulation {
         };
     ControlFaults controlFaults = null;
     if (workload instanceof ElasticWorkload elastic) {
+      if (scenario.services().contains(Scenario.Service.BATCHES)) {
+        elastic.sendBatches();
+      }
       SimulatedPlacement placement =
           scenario.services().contains(Scenario.Service.PLANNER)
               ? new SimulatedPlacement(world, meta, scenario.links())

@@ -60,6 +60,16 @@ class ElasticSimulationTest {
   }
 
   @Test
+  void everythingHoldsForBatches() {
+    Marks marks = SimulationTest.run(Profile.BATCHES, Math.max(1, SEEDS / 3));
+    assertThat(marks.count(Mark.BATCH_APPLIED)).isPositive();
+    if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
+      assertThat(marks.hits())
+          .containsKeys(Mark.BATCH_ANSWERED_FROM_SESSION, Mark.WRITE_OF_BATCH_SKIPPED);
+    }
+  }
+
+  @Test
   void aClusterGainsAndLosesAnEmptyGroupUnderLoad() {
     Marks marks = addAndRemove(Kind.ADD_EMPTY_GROUP).marks();
 

@@ -27,6 +27,13 @@ public record CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) 
     return new CallOptions(Math.max(1, callNanos - elapsedNanos), identity);
   }
 
+  /** The options for one of several requests, which take consecutive numbers. */
+  public CallOptions numbered(int offset) {
+    return identity == null
+        ? this
+        : new CallOptions(timeoutNanos, identity.withSeq(identity.seq() + offset));
+  }
+
   /**
    * A caller's own client id and command number. They make the caller's retries exactly-once,
    * through any balancer.

@@ -35,6 +35,11 @@ interface GroupRequest<A extends GroupAnswer> {
     return 0;
   }
 
+  /** Whether it waits for a slot that moves, even if it has certainly had no effect so far. */
+  default boolean waitsForMove() {
+    return true;
+  }
+
   /**
    * @param identity required for commands
    */

@@ -18,6 +18,15 @@ public sealed interface KvRequest {
     return false;
   }
 
+  /** Whether it is a write whose answer has no value, so that many can share a command. */
+  default boolean combinable() {
+    return switch (this) {
+      case Delete delete -> !delete.returnValue();
+      case Touch touch -> !touch.returnValue();
+      default -> this instanceof Put || this instanceof Add;
+    };
+  }
+
   /** An operation on one key. It is routed by that key, and follows it to another group. */
   sealed interface OnKey extends KvRequest {
     byte[] key();
@@ -37,7 +46,9 @@ public sealed interface KvRequest {
     MVCC_WATCH(false),
     /** Sent only by the control plane, as is the next one. */
     RAW_COMMAND(true),
-    RAW_QUERY(false);
+    RAW_QUERY(false),
+    /** Several writes in one command. Each of them is measured, the command is not. */
+    BATCH(true);
 
     private final String text = name().toLowerCase(Locale.ROOT);
     private final boolean command;
@@ -48,7 +59,7 @@ public sealed interface KvRequest {
 
     /** The operations that users' requests cause, which have metrics. */
     public static Op[] measured() {
-      return EnumSet.complementOf(EnumSet.of(RAW_COMMAND, RAW_QUERY)).toArray(Op[]::new);
+      return EnumSet.complementOf(EnumSet.of(RAW_COMMAND, RAW_QUERY, BATCH)).toArray(Op[]::new);
     }
 
     /** Whether it may change state. */

@@ -1,6 +1,7 @@
 package dev.flotilla.client.routing;
 
 import dev.flotilla.client.ring.SlotTable;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,6 +12,21 @@ import java.util.concurrent.CompletableFuture;
 public interface KvService {
   /** Completes by the deadline or shortly after. */
   CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options);
+
+  /**
+   * Starts independent requests together. Each has its own answer, as from {@link #execute}.
+   *
+   * @param options with an identity, the requests take its number and the following ones
+   * @return in the order of the requests
+   */
+  default List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions options) {
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    for (KvRequest request : requests) {
+      answers.add(execute(request, options.numbered(answers.size())));
+    }
+    return answers;
+  }
 
   /** The newest known layout. Sends no requests. */
   Layout layout();

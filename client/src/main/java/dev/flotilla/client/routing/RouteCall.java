@@ -332,16 +332,22 @@ final class RouteCall<A extends GroupAnswer> {
   /** The group does not serve the slot. Tries until some group does, or until the deadline. */
   private void awaitMove(int sent, RetryReason reason) {
     int now;
+    boolean waits;
     synchronized (this) {
       if (done || step != sent) {
         return;
       }
+      waits = maybeApplied || request.waitsForMove();
       now = ++step;
       inFlight = false;
       target = null;
       lastReason = reason;
       lastDetail = "";
       lastTerm = -1;
+    }
+    if (!waits) {
+      fail(now, reason.code(), reason.message());
+      return;
     }
     router.events.retried(group.id, reason);
     if (hasMoved()) {

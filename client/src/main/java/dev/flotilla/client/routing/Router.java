@@ -4,6 +4,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Tick;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -70,6 +71,22 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC
         ? probeKeyspace(route, call)
         : execute(route, toSlot, call);
+  }
+
+  /**
+   * Combines the writes to a group into few commands, if the cluster's level allows it. Writes that
+   * the caller has numbered stay apart, because a retry may bring them in other company.
+   */
+  @Override
+  public List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions call) {
+    return call.identity() == null && layout().level() >= Levels.V0_3
+        ? new BatchCall(this, timeoutNanos(call)).start(requests)
+        : KvService.super.executeAll(requests, call);
+  }
+
+  CompletableFuture<GroupAnswer> execute(BatchRequest request, CallOptions call) {
+    return execute(table.route(request), request, call);
   }
 
   private CompletableFuture<KvAnswer> probeKeyspace(GroupRoute route, CallOptions call) {

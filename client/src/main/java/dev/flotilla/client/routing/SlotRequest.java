@@ -66,50 +66,6 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
     return switch (request) {
-      case KvRequest.Put put -> {
-        Put.Builder message =
-            Put.newBuilder()
-                .setKey(wrap(put.key()))
-                .setValue(wrap(put.value()))
-                .setTtlMillis(put.ttlMillis())
-                .setRestoredRevision(put.restoredRevision());
-        if (!(put.precondition() instanceof Precondition.None)) {
-          message.setCondition(condition(put.precondition()));
-        }
-        yield commandOf(identity).setPut(message).build().toByteString();
-      }
-      case KvRequest.Delete delete ->
-          commandOf(identity)
-              .setDelete(
-                  Delete.newBuilder()
-                      .setKey(wrap(delete.key()))
-                      .setCondition(condition(delete.precondition()))
-                      .setReturnValue(delete.returnValue()))
-              .build()
-              .toByteString();
-      case KvRequest.Add add ->
-          commandOf(identity)
-              .setAdd(
-                  Add.newBuilder()
-                      .setKey(wrap(add.key()))
-                      .setDelta(add.delta())
-                      .setMin(add.min())
-                      .setMax(add.max())
-                      .setTtlMillis(add.ttlMillis()))
-              .build()
-              .toByteString();
-      case KvRequest.Touch touch ->
-          commandOf(identity)
-              .setTouch(
-                  Touch.newBuilder()
-                      .setKey(wrap(touch.key()))
-                      .setCondition(condition(touch.precondition()))
-                      .setTtlMillis(touch.ttlMillis())
-                      .setReturnValue(touch.returnValue()))
-              .build()
-              .toByteString();
-      case KvRequest.Probe unused ->
-          commandOf(identity).setTick(Tick.getDefaultInstance()).build().toByteString();
       case KvRequest.Get get ->
           Query.newBuilder()
               .setGet(
@@ -128,10 +84,58 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setFollowsMoves(true))
               .build()
               .toByteString();
+      default -> toCommand(commandOf(identity)).toByteString();
     };
   }
 
-  private static Command.Builder commandOf(@Nullable CallerIdentity identity) {
+  /** Completes a command with this request's operation. */
+  Command toCommand(Command.Builder command) {
+    return switch (request) {
+      case KvRequest.Put put -> {
+        Put.Builder message =
+            Put.newBuilder()
+                .setKey(wrap(put.key()))
+                .setValue(wrap(put.value()))
+                .setTtlMillis(put.ttlMillis())
+                .setRestoredRevision(put.restoredRevision());
+        if (!(put.precondition() instanceof Precondition.None)) {
+          message.setCondition(condition(put.precondition()));
+        }
+        yield command.setPut(message).build();
+      }
+      case KvRequest.Delete delete ->
+          command
+              .setDelete(
+                  Delete.newBuilder()
+                      .setKey(wrap(delete.key()))
+                      .setCondition(condition(delete.precondition()))
+                      .setReturnValue(delete.returnValue()))
+              .build();
+      case KvRequest.Add add ->
+          command
+              .setAdd(
+                  Add.newBuilder()
+                      .setKey(wrap(add.key()))
+                      .setDelta(add.delta())
+                      .setMin(add.min())
+                      .setMax(add.max())
+                      .setTtlMillis(add.ttlMillis()))
+              .build();
+      case KvRequest.Touch touch ->
+          command
+              .setTouch(
+                  Touch.newBuilder()
+                      .setKey(wrap(touch.key()))
+                      .setCondition(condition(touch.precondition()))
+                      .setTtlMillis(touch.ttlMillis())
+                      .setReturnValue(touch.returnValue()))
+              .build();
+      case KvRequest.Probe unused -> command.setTick(Tick.getDefaultInstance()).build();
+      default -> throw new IllegalStateException("not a command: " + request.op());
+    };
+  }
+
+  static Command.Builder commandOf(@Nullable CallerIdentity identity) {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
     }
@@ -208,7 +212,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
         : null;
   }
 
-  private KvAnswer decodeCommand(int group, long term, CommandResult result) {
+  KvAnswer decodeCommand(int group, long term, CommandResult result) {
     return switch (result.getStatus()) {
       case STATUS_OK ->
           result.hasValue()

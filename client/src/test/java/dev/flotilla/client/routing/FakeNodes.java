@@ -225,10 +225,13 @@ final class FakeNodes implements NodeConnections {
 
   private CommandResult apply(Command command) {
     String id = command.getClientIdHigh() + "/" + command.getClientIdLow() + "/" + command.getSeq();
-    return sessions.computeIfAbsent(
-        id,
-        first ->
-            CommandResult.newBuilder().setStatus(Status.STATUS_OK).setRevision(++effects).build());
+    return sessions.computeIfAbsent(id, first -> execute(command));
+  }
+
+  private CommandResult execute(Command command) {
+    CommandResult.Builder result = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
+    command.getBatch().getCommandsList().forEach(write -> result.addResults(execute(write)));
+    return (command.hasBatch() ? result : result.setRevision(++effects)).build();
   }
 
   static Reply refused(ErrorCode error, Leader hint) {

@@ -152,11 +152,12 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
     }
     String text = text(line, line.has(name) ? name : encoded);
     if (line.has(name)) {
-      if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+      if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
         throw new IllegalArgumentException(
             name + " has half of a surrogate pair; " + encoded + " takes any bytes");
       }
-      return text.getBytes(StandardCharsets.UTF_8);
+      return bytes;
     }
     try {
       return Base64.getDecoder().decode(text);

@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +26,10 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Imports keys in batches. The writes of a batch run concurrently, so a repeated key starts a new
- * batch to make its last line win.
+ * batch to make its last line win. The next batch is read while one is written.
  */
 final class FileImport {
-  private static final int MAX_KEYS = 1_000;
+  private static final int MAX_KEYS = 4_000;
 
   /** Limits memory. A larger value is sent alone. */
   private static final long MAX_BYTES = 8 << 20;
@@ -40,6 +41,7 @@ final class FileImport {
   private final List<Request<WriteResult>> batch = new ArrayList<>();
   private final List<Integer> lines = new ArrayList<>();
   private final Set<ByteBuffer> keys = new HashSet<>();
+  private @Nullable Running running;
   private long bytes;
   private long written;
   private long kept;
@@ -146,7 +148,7 @@ final class FileImport {
     if (batch.size() == MAX_KEYS
         || bytes + size > MAX_BYTES
         || keys.contains(ByteBuffer.wrap(key))) {
-      flush();
+      send();
     }
     batch.add(keepsExisting ? put.get().ifAbsent() : put.get());
     lines.add(line);
@@ -154,19 +156,16 @@ final class FileImport {
     bytes += size;
   }
 
-  private void flush() {
-    List<Outcome<WriteResult>> outcomes = executeAll.apply(batch);
-    for (int i = 0; i < outcomes.size(); i++) {
-      switch (outcomes.get(i)) {
-        case Outcome.Applied<WriteResult> _ -> written++;
-        case Outcome.NotApplied<WriteResult> rejected
-            when rejected.reason() == Outcome.Reason.CONDITION ->
-            kept++;
-        case Outcome.NotApplied<WriteResult> rejected ->
-            throw failed(lines.get(i), "was not written", rejected.message());
-        case Outcome.Unknown<WriteResult> unknown ->
-            throw failed(lines.get(i), "may or may not have been written", unknown.message());
-      }
+  /** Starts to write the keys that were read, once all before them are written. */
+  private void send() {
+    awaitRunning();
+    if (!batch.isEmpty()) {
+      List<Request<WriteResult>> requests = List.copyOf(batch);
+      running =
+          new Running(
+              List.copyOf(lines),
+              CompletableFuture.supplyAsync(
+                  () -> executeAll.apply(requests), Thread::startVirtualThread));
     }
     batch.clear();
     lines.clear();
@@ -174,9 +173,40 @@ final class FileImport {
     bytes = 0;
   }
 
-  private CommandFailure failed(int line, String outcome, String message) {
-    return CommandFailure.failed(
-        "The key of line %d %s: %s.".formatted(line, outcome, message),
-        "All lines before %d are written. The same command may run again.".formatted(lines.get(0)));
+  private void flush() {
+    send();
+    awaitRunning();
+  }
+
+  private void awaitRunning() {
+    Running sent = running;
+    if (sent == null) {
+      return;
+    }
+    running = null;
+    List<Outcome<WriteResult>> outcomes = sent.outcomes().join();
+    for (int i = 0; i < outcomes.size(); i++) {
+      switch (outcomes.get(i)) {
+        case Outcome.Applied<WriteResult> _ -> written++;
+        case Outcome.NotApplied<WriteResult> rejected
+            when rejected.reason() == Outcome.Reason.CONDITION ->
+            kept++;
+        case Outcome.NotApplied<WriteResult> rejected ->
+            throw sent.failed(i, "was not written", rejected.message());
+        case Outcome.Unknown<WriteResult> unknown ->
+            throw sent.failed(i, "may or may not have been written", unknown.message());
+      }
+    }
+  }
+
+  /** A batch that is being written, with the line of each key. */
+  private record Running(
+      List<Integer> lines, CompletableFuture<List<Outcome<WriteResult>>> outcomes) {
+    CommandFailure failed(int key, String outcome, String message) {
+      return CommandFailure.failed(
+          "The key of line %d %s: %s.".formatted(lines.get(key), outcome, message),
+          "All lines before %d are written. The same command may run again."
+              .formatted(lines.getFirst()));
+    }
   }
 }

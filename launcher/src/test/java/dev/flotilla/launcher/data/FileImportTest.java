@@ -147,6 +147,24 @@ class FileImportTest {
   }
 
   @Test
+  void nothingIsSentAfterABatchThatFailed() {
+    byte[] input = "{\"key\":\"a\",\"value\":\"b\"}\n".repeat(4).getBytes(StandardCharsets.UTF_8);
+    FileImport importer =
+        new FileImport(
+            batch -> {
+              sent.addAll(batch);
+              return List.of(
+                  sent.size() == 2
+                      ? new Outcome.Unknown<>("no answer")
+                      : new Outcome.Applied<>(new WriteResult(1, false)));
+            },
+            false);
+    assertThatThrownBy(() -> importer.read(null, () -> new ByteArrayInputStream(input), false))
+        .hasMessageStartingWith("The key of line 2 may or may not");
+    assertThat(sent).hasSize(2);
+  }
+
+  @Test
   void anUnknownOutcomeIsReportedAsUnknown() {
     assertThatThrownBy(() -> importOneKey(new Outcome.Unknown<>("no answer")))
         .hasMessage("The key of line 1 may or may not have been written: no answer.");

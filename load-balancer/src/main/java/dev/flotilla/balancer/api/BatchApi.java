@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.KvRequest;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
@@ -21,14 +22,15 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Up to 1,000 independent operations in one request. They run concurrently in no particular order,
  * and each has its own status. With {@code X-Client-Id} the operations use consecutive numbers from
- * {@code X-Request-Seq} on.
+ * {@code X-Request-Seq} on. Without it, the router combines the writes that start together.
  *
  * <p>Results are streamed. So a batch needs memory for a few of its values only, and a caller that
  * reads slowly delays its own operations. If the caller disconnects, operations that have not
  * started are skipped.
  */
 final class BatchApi {
-  private static final int MAX_RUNNING = 128;
+  /** Limit of running operations when the next one's answer may hold a value. */
+  private static final int MAX_VALUES = 128;
 
   /** Initial limit of concurrent reads, before value sizes are known. */
   private static final int FIRST_READS = 16;
@@ -66,29 +68,20 @@ final class BatchApi {
   private void run(Permit batch, List<KvRequest> operations, CallOptions options, OutputStream out)
       throws IOException {
     Queue<Running> running = new ArrayDeque<>();
-    int started = 0;
     int maxReads = FIRST_READS;
     try {
       JsonBytes json = new JsonBytes(256).raw("{\"results\":[");
       for (int written = 0; written < operations.size(); written++) {
-        while (started < operations.size()) {
-          KvRequest operation = operations.get(started);
-          int max = operation instanceof KvRequest.Get ? maxReads : MAX_RUNNING;
-          Permit permit =
-              running.isEmpty()
-                  ? batch.sequentialChild()
-                  : running.size() < max ? batch.tryConcurrentChild() : null;
-          if (permit == null) {
-            break; // continue after an operation completes
-          }
-          CallOptions own = numbered(options, started);
-          running.add(new Running(operation, own, permit, permit.execute(operation, own)));
-          started++;
+        // Only before a wait, so that many operations start together.
+        if (running.isEmpty() || !running.element().answer().isDone()) {
+          int started = written + running.size();
+          List<KvRequest> waiting = operations.subList(started, operations.size());
+          start(batch, waiting, options, started, maxReads, running);
         }
         Running next = running.remove();
         try {
           KvAnswer answer = KvCalls.await(next.answer());
-          maxReads = isLarge(answer) ? 1 : Math.min(MAX_RUNNING, 2 * maxReads);
+          maxReads = isLarge(answer) ? 1 : Math.min(MAX_VALUES, 2 * maxReads);
           result(
               json.raw(written == 0 ? "" : ","),
               next.operation(),
@@ -101,6 +94,39 @@ final class BatchApi {
       json.raw("]}").moveTo(out);
     } finally {
       running.forEach(BatchApi::end);
+    }
+  }
+
+  /** Starts as many of the waiting operations as the limits allow; one at least if none runs. */
+  private static void start(
+      Permit batch,
+      List<KvRequest> waiting,
+      CallOptions options,
+      int started,
+      int maxReads,
+      Queue<Running> running) {
+    List<Permit> permits = new ArrayList<>();
+    for (KvRequest operation : waiting) {
+      int count = running.size() + permits.size();
+      boolean fits =
+          operation.combinable()
+              || count < (operation instanceof KvRequest.Get ? maxReads : MAX_VALUES);
+      Permit permit =
+          count == 0 ? batch.sequentialChild() : fits ? batch.tryConcurrentChild() : null;
+      if (permit == null) {
+        break; // continue after an operation completes
+      }
+      permits.add(permit);
+    }
+    if (permits.isEmpty()) {
+      return;
+    }
+    List<CompletableFuture<KvAnswer>> answers =
+        batch.executeAll(waiting.subList(0, permits.size()), options.numbered(started));
+    for (int i = 0; i < permits.size(); i++) {
+      running.add(
+          new Running(
+              waiting.get(i), options.numbered(started + i), permits.get(i), answers.get(i)));
     }
   }
 
@@ -135,13 +161,6 @@ final class BatchApi {
   /** An operation counts as in flight until it is answered, even if its result is discarded. */
   private static void end(Running running) {
     running.answer().whenComplete((_, _) -> running.permit().close());
-  }
-
-  private static CallOptions numbered(CallOptions options, int number) {
-    return options.identity() == null
-        ? options
-        : new CallOptions(
-            options.timeoutNanos(), options.identity().withSeq(options.identity().seq() + number));
   }
 
   private void result(JsonBytes json, KvRequest operation, KvAnswer answer) {

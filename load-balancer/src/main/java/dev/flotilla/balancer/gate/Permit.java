@@ -8,6 +8,8 @@ import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.range.KeyInterval;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +126,28 @@ public final class Permit implements AutoCloseable {
     return refused == null
         ? gate.service.execute(request, options)
         : CompletableFuture.completedFuture(refused);
+  }
+
+  /**
+   * Executes operations together, each as {@link #execute} does. The caller holds a child permit
+   * for each.
+   *
+   * @param options with an identity, the operations take its number and the following ones
+   */
+  public List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions options) {
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    for (int i = 0; i <= requests.size(); i++) {
+      KvAnswer.Failed refused = i < requests.size() ? decide(requests.get(i)) : null;
+      int from = answers.size();
+      if (from < i && (refused != null || i == requests.size())) {
+        answers.addAll(gate.service.executeAll(requests.subList(from, i), options.numbered(from)));
+      }
+      if (refused != null) {
+        answers.add(CompletableFuture.completedFuture(refused));
+      }
+    }
+    return answers;
   }
 
   /** Lists keys. The answer is {@link KvAnswer.Keys}, or a failure. */

@@ -3,10 +3,8 @@ package dev.flotilla.balancer.http;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
@@ -168,12 +166,12 @@ public final class JsonBody {
    *     encode
    */
   public static byte[] utf8(String text, String name) {
-    try {
-      ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-      return Arrays.copyOf(bytes.array(), bytes.limit());
-    } catch (CharacterCodingException e) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    // Half a pair has become a question mark. This test is many times faster than an encoder's.
+    if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
       throw HttpProblem.badRequest(name + " holds half a character: an unpaired surrogate");
     }
+    return bytes;
   }
 
   public static String shortened(String name) {

@@ -133,6 +133,15 @@ final class BatchApiTest {
   }
 
   @Test
+  void writesReachTheRouterTogetherAsFarAsTheCallersShareAllows() {
+    GateLimits limits = new GateLimits(4_096, 1 << 20, 800, 64 << 20, Duration.ofSeconds(5));
+    try (TestApi api = new TestApi(KV, limits)) {
+      api.call("POST", "/v1/kv:batch", operations(250), "Content-Type", "application/json");
+    }
+    assertThat(KV.startedTogether).containsExactly(100, 100, 50);
+  }
+
+  @Test
   void aThousandOperationsFitWithAllTheirFields() {
     String put =
         """

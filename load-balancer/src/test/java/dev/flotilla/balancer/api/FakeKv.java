@@ -45,6 +45,7 @@ final class FakeKv implements KvService {
   CallOptions lastOptions = CallOptions.DEFAULT;
 
   final List<CallOptions.CallerIdentity> identities = new ArrayList<>();
+  final List<Integer> startedTogether = new ArrayList<>();
   List<KvRequest> seen = new ArrayList<>();
 
   FakeKv(int groupCount) {
@@ -95,8 +96,16 @@ final class FakeKv implements KvService {
     failure = null;
     held = null;
     seen.clear();
+    startedTogether.clear();
     identities.clear();
     lastOptions = CallOptions.DEFAULT;
+  }
+
+  @Override
+  public synchronized List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions options) {
+    startedTogether.add(requests.size());
+    return KvService.super.executeAll(requests, options);
   }
 
   @Override

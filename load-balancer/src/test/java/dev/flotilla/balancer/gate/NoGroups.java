@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** For tests that execute no operations on keys. */
-public final class NoGroups implements KvService {
+public class NoGroups implements KvService {
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     throw new AssertionError("no operation is expected");

@@ -6,6 +6,9 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Objects;
@@ -72,6 +75,31 @@ final class PermitTest {
                         .takeWhile(Objects::nonNull)
                         .count()))
         .containsExactly(1_024L, 1_024L, 10_000L, 64L, 16L);
+  }
+
+  @Test
+  void aRefusedOperationOfABatchIsNotSentAndKeepsItsNumber() {
+    NoGroups numbersAsRevisions =
+        new NoGroups() {
+          @Override
+          public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+            return CompletableFuture.completedFuture(
+                new KvAnswer.Written(1, 1, options.identity().seq(), true));
+          }
+        };
+    Gate own = TestGates.open(numbersAsRevisions, TestGates.LIMITS, new SimpleMeterRegistry());
+    KvRequest good = new KvRequest.Delete(new byte[1], KvRequest.Precondition.NONE);
+    KvRequest bad = new KvRequest.Delete(new byte[0], KvRequest.Precondition.NONE);
+
+    List<CompletableFuture<KvAnswer>> answers =
+        own.enter(own.connect("somebody"))
+            .executeAll(
+                List.of(bad, good, good, bad, bad, good, bad),
+                new CallOptions(0, CallOptions.CallerIdentity.of("me", 10, 0)));
+
+    assertThat(answers)
+        .map(answer -> answer.join() instanceof KvAnswer.Written done ? done.revision() : 0L)
+        .containsExactly(0L, 11L, 12L, 0L, 0L, 15L, 0L);
   }
 
   private static CompletableFuture<Boolean> reserve(Permit permit) {

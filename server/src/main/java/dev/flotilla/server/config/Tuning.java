@@ -21,6 +21,9 @@ public record Tuning(
   /** Upper bound for a command's session, condition and framing. */
   private static final int COMMAND_OVERHEAD_BYTES = 12 << 10;
 
+  /** The writes that a client combines into one command fit, however small values must be. */
+  private static final int BATCH_BYTES = 96 << 10;
+
   /** The defaults are for 256 MiB of heap, of which a collector reports a little less. */
   private static final long SMALL_HEAP_BYTES = 224 << 20;
 
@@ -147,7 +150,7 @@ public record Tuning(
   public int maxCommandBytes(GroupKind kind) {
     long payload =
         switch (kind) {
-          case KV -> limits.keyBytes + limits.valueBytes;
+          case KV -> Math.max(BATCH_BYTES, limits.keyBytes + limits.valueBytes);
           case MVCC -> MvccSettings.DEFAULT.maxCommandBytes();
         };
     return (int) payload + COMMAND_OVERHEAD_BYTES;

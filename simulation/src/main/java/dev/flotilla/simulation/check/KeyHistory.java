@@ -46,6 +46,9 @@ public final class KeyHistory {
   /** Keys with this prefix do not expire, and no two puts give one of them the same value. */
   public static final ByteString CHECKED = ByteString.copyFromUtf8("key-");
 
+  /** Each counter with this prefix is added to by one request only. */
+  public static final ByteString COUNTED_ONCE = ByteString.copyFromUtf8("once-");
+
   final Map<Caller, Effect> effects = new HashMap<>();
   private final SortedMap<ByteString, List<Change>> byKey = new TreeMap<>(RangeOrder.BYTES);
   private final Set<String> puts = new HashSet<>();

@@ -70,17 +70,71 @@ public final class KvCommandChecker implements CommandChecker {
           owners.assigned(group, index, command.getAssignSlots());
         }
       }
-      case PUT -> checkAppliedOnce(index, command.getPut().getKey(), command, result);
-      case DELETE -> checkAppliedOnce(index, command.getDelete().getKey(), command, result);
-      case ADD -> checkAppliedOnce(index, command.getAdd().getKey(), command, result);
-      case TOUCH -> checkAppliedOnce(index, command.getTouch().getKey(), command, result);
+      case PUT, DELETE, ADD, TOUCH -> checkAppliedOnce(index, keyOf(command), command, result);
+      case BATCH -> checkBatch(index, command, result);
       case TICK -> marks.hit(Mark.KEY_EXPIRED);
       case OP_NOT_SET -> {}
     }
   }
 
+  private void checkBatch(long index, Command command, CommandResult result) {
+    if (!isFirstEffect(index, command.getBatch().getSessionSlot(), command, result)) {
+      marks.hitIf(result.getStatus() == Status.STATUS_OK, Mark.BATCH_ANSWERED_FROM_SESSION);
+      return;
+    }
+    marks.hit(Mark.BATCH_APPLIED);
+    for (int i = 0; i < command.getBatch().getCommandsCount(); i++) {
+      Command write = command.getBatch().getCommands(i);
+      CommandResult own = result.getResults(i);
+      ByteString key = keyOf(write);
+      if (own.getStatus() == Status.STATUS_SKIPPED) {
+        marks.hit(Mark.WRITE_OF_BATCH_SKIPPED);
+      } else {
+        owners.answered(group, index, Slots.of(key.toByteArray()), own.getStatus());
+        tookEffect(index, key, write, own);
+      }
+    }
+  }
+
+  private static ByteString keyOf(Command write) {
+    return switch (write.getOpCase()) {
+      case PUT -> write.getPut().getKey();
+      case DELETE -> write.getDelete().getKey();
+      case ADD -> write.getAdd().getKey();
+      case TOUCH -> write.getTouch().getKey();
+      default -> throw new IllegalArgumentException("not a write: " + oneLine(write));
+    };
+  }
+
   private void checkAppliedOnce(long index, ByteString key, Command command, CommandResult result) {
+    if (isFirstEffect(index, Slots.of(key.toByteArray()), command, result)) {
+      tookEffect(index, key, command, result);
+    }
+  }
+
+  private void tookEffect(long index, ByteString key, Command write, CommandResult result) {
     int slot = Slots.of(key.toByteArray());
+    owners.used(slot, clockMillis);
+    if (result.getStatus() != Status.STATUS_OK) {
+      return;
+    }
+    if (key.startsWith(KeyHistory.COUNTED_ONCE) && result.getNumber() != 1) {
+      throw new Violation(
+          "each write of a batch takes effect once",
+          "g%d: %s is %d at %d".formatted(group, key.toStringUtf8(), result.getNumber(), index));
+    }
+    if (write.hasPut() || write.hasAdd()) {
+      owners.written(group, slot, result.getRevision());
+    }
+    changed(index, key, write, result);
+  }
+
+  /**
+   * Checks a command against earlier ones of its number in the slot's session.
+   *
+   * @return whether it was executed now
+   */
+  private boolean isFirstEffect(long index, int slot, Command command, CommandResult result) {
     owners.answered(group, index, slot, result.getStatus());
     boolean decided =
         result.getStatus() == Status.STATUS_OK
@@ -97,18 +151,12 @@ public final class KvCommandChecker implements CommandChecker {
             && !first.command().equals(content),
         Mark.REUSED_NUMBER_REFUSED);
     if (!decided || command.getSeq() == 0) {
-      return;
+      return false;
     }
     if (first == null) {
       history.effects.put(caller, new Effect(group, index, content, result));
       owners.used(slot, clockMillis);
-      if (result.getStatus() == Status.STATUS_OK) {
-        if (command.hasPut() || command.hasAdd()) {
-          owners.written(group, slot, result.getRevision());
-        }
-        changed(index, key, command, result);
-      }
-      return;
+      return true;
     }
     if (!first.command().equals(content)) {
       throw new Violation(
@@ -126,6 +174,7 @@ public final class KvCommandChecker implements CommandChecker {
               .formatted(
                   group, caller, oneLine(first.result()), first.index(), oneLine(result), index));
     }
+    return false;
   }
 
   private void changed(long index, ByteString key, Command command, CommandResult result) {

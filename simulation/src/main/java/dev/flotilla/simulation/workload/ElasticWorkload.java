@@ -61,6 +61,12 @@ public final class ElasticWorkload extends Workload {
     watch = new KeyWatchClient(world, kv.keys, random.split());
   }
 
+  /** Has the clients of the sharded store send each request in a batch. */
+  public void sendBatches() {
+    Batches batches = new Batches(world);
+    kv.clients().forEach(client -> client.sendWith(batches::send));
+  }
+
   @Override
   List<SequentialClient> clients() {
     return clients;

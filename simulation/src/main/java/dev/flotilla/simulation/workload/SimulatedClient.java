@@ -5,11 +5,13 @@ import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Router;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,7 @@ final class SimulatedClient extends SequentialClient {
   private final long clientHigh;
   private final long clientLow;
   private long seq;
+  private Sender sender = Router::execute;
 
   /** Commands with lower sequence numbers are finished; delayed copies are rejected. */
   private long ackedBelow = 1;
@@ -67,6 +70,16 @@ final class SimulatedClient extends SequentialClient {
     this.assignsOwnSeq = random.nextInt(100) < plan.ownIdentityPercent();
     this.clientHigh = random.nextLong();
     this.clientLow = random.nextLong() | 1;
+  }
+
+  /** How a request gets to a router. */
+  @FunctionalInterface
+  interface Sender {
+    CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options);
+  }
+
+  void sendWith(Sender other) {
+    sender = other;
   }
 
   @Override
@@ -100,7 +113,7 @@ final class SimulatedClient extends SequentialClient {
     Balancer balancer = world.balancers().get(balancerIndex % world.balancers().size());
     CallOptions options = new CallOptions(CALL_TIMEOUT_NANOS, call.identity());
     balancer.<KvAnswer>call(
-        reply -> balancer.router().execute(call.drawn().request(), options).thenAccept(reply),
+        reply -> sender.send(balancer.router(), call.drawn().request(), options).thenAccept(reply),
         ANSWER_TIMEOUT_MILLIS,
         answer -> answered(call, balancerIndex, attempt, answer),
         () -> inDoubt(call, balancerIndex, attempt));

@@ -175,7 +175,12 @@ public enum Mark {
   TARGET_DOWN,
   AGENT_KILLED,
   SURVIVOR_RECOVERED,
-  UNCOMMITTED_ENTRY_RECOVERED;
+  UNCOMMITTED_ENTRY_RECOVERED,
+
+  // Batches
+  BATCH_APPLIED,
+  BATCH_ANSWERED_FROM_SESSION,
+  WRITE_OF_BATCH_SKIPPED;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {

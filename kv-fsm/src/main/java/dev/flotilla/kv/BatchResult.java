@@ -1,0 +1,57 @@
+package dev.flotilla.kv;
+
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results of a batch as its session stores them: {@code 0xFF { length answer }*}. An answer is
+ * a {@link KeyResult}, or empty for a skipped write.
+ */
+final class BatchResult {
+  /** No {@link KeyResult} begins with it. */
+  private static final int MARKER = 0xFF;
+
+  private static final CommandResult SKIPPED =
+      CommandResult.newBuilder().setStatus(Status.STATUS_SKIPPED).build();
+
+  private final RecordWriter writer;
+
+  BatchResult(int writes) {
+    writer = new RecordWriter(1 + 5 * writes).writeByte(MARKER);
+  }
+
+  /**
+   * @param result null for a skipped write
+   */
+  void add(@Nullable KeyResult result) {
+    if (result == null) {
+      writer.writeNumber(0);
+    } else {
+      byte[] answer = result.encode();
+      writer.writeNumber(answer.length).writeBytes(answer);
+    }
+  }
+
+  byte[] encode() {
+    return writer.toArray();
+  }
+
+  /** Whether a stored answer is that of a batch. */
+  static boolean isOfBatch(byte[] answer) {
+    return (answer[0] & 0xFF) == MARKER;
+  }
+
+  static CommandResult toProto(byte[] stored) {
+    CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
+    RecordReader reader = new RecordReader(stored);
+    reader.readByte();
+    while (!reader.atEnd()) {
+      byte[] answer = reader.readBytes();
+      all.addResults(answer.length == 0 ? SKIPPED : KeyResult.decode(answer).toProto());
+    }
+    return all.build();
+  }
+}

@@ -1,0 +1,41 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Sends a client's request in a batch with adds to new counters. The request is checked in the
+ * history as if it had been alone, and no counter may pass 1.
+ */
+final class Batches {
+  private static final int MAX_COUNTERS = 5;
+
+  private final SplittableRandom random;
+  private int counters;
+
+  Batches(World world) {
+    random = world.randomStream(23_000, 0);
+  }
+
+  CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options) {
+    if (options.identity() != null || !request.command()) {
+      return router.execute(request, options);
+    }
+    List<KvRequest> batch = new ArrayList<>();
+    for (int left = 1 + random.nextInt(MAX_COUNTERS); left > 0; left--) {
+      byte[] key = Operations.bytes(KeyHistory.COUNTED_ONCE.toStringUtf8() + ++counters);
+      batch.add(new KvRequest.Add(key, 1, Long.MIN_VALUE, Long.MAX_VALUE, 0));
+    }
+    int position = random.nextInt(batch.size() + 1);
+    batch.add(position, request);
+    return router.executeAll(batch, options).get(position);
+  }
+}
