@@ -10,6 +10,10 @@ import java.util.Map;
  * @param name display name, such as n1
  * @param clusterId nodes and clients of other clusters are refused
  * @param addresses advertised gRPC address (host:port) of each configured node, by id
+ * @param applyThreads threads that call the state machines. With more than one, groups are applied
+ *     in parallel, so their state machines must share no unguarded state, and one state machine is
+ *     called by changing threads, one after the other. A quarter of the threads start as soon as
+ *     there is work, and the others when a group has waited for a millisecond
  */
 public record NodeOptions(
     int node,
@@ -19,7 +23,27 @@ public record NodeOptions(
     RaftOptions raft,
     WalOptions wal,
     SnapshotExchange.Options snapshots,
-    Limits limits) {
+    Limits limits,
+    int applyThreads) {
+
+  public NodeOptions {
+    if (applyThreads < 1) {
+      throw new IllegalArgumentException("applyThreads must be at least 1: " + applyThreads);
+    }
+  }
+
+  /** One thread calls the state machines of all groups. */
+  public NodeOptions(
+      int node,
+      String name,
+      String clusterId,
+      Map<Integer, String> addresses,
+      RaftOptions raft,
+      WalOptions wal,
+      SnapshotExchange.Options snapshots,
+      Limits limits) {
+    this(node, name, clusterId, addresses, raft, wal, snapshots, limits, 1);
+  }
 
   /**
    * The address of a node. The configuration wins over the membership, because an operator may have

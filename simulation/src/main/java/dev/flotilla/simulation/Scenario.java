@@ -71,6 +71,10 @@ public record Scenario(
     return new Scenario(seed, store, cluster, links, workload, others, chaosMillis, services);
   }
 
+  Scenario withCluster(ClusterPlan other) {
+    return new Scenario(seed, store, other, links, workload, faults, chaosMillis, services);
+  }
+
   Scenario withWorkload(WorkloadPlan other) {
     return new Scenario(seed, store, cluster, links, other, faults, chaosMillis, services);
   }

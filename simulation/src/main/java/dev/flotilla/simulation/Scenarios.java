@@ -31,6 +31,11 @@ public final class Scenarios {
   private Scenarios() {}
 
   public static Scenario draw(long seed, Profile profile) {
+    if (profile == Profile.PARALLEL) {
+      Scenario serial = draw(seed, seed % 8 == 0 ? Profile.ELASTIC : Profile.SWARM);
+      int threads = 2 << new SplittableRandom(~seed).nextInt(3);
+      return serial.withCluster(serial.cluster().withApplyThreads(threads));
+    }
     if (profile == Profile.PLACEMENT) {
       return PlacementScenarios.draw(seed, profile);
     }
@@ -172,7 +177,9 @@ public final class Scenarios {
     /** Backups while slots move. Replicas stay, because each carries its group's time. */
     BACKUP(Store.BOTH, backupFaults(), true),
     /** As {@link #ELASTIC}, with writes in batches. */
-    BATCHES(Store.BOTH, ELASTIC.faults, true);
+    BATCHES(Store.BOTH, ELASTIC.faults, true),
+    /** The runs of SWARM, and for every eighth seed of ELASTIC, with groups applied in parallel. */
+    PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), true);
 
     private final Store store;
     final Set<Fault.Kind> faults;

@@ -51,6 +51,11 @@ class SimulationTest {
     requireMarks(marks, EnumSet.allOf(Mark.class).stream().filter(Mark::isOfMvcc));
   }
 
+  @Test
+  void everythingHoldsWhenGroupsAreAppliedInParallel() {
+    run(Profile.PARALLEL, Math.max(8, SEEDS / 10));
+  }
+
   private static void requireMarks(Marks marks, Stream<Mark> wanted) {
     if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
       assertThat(marks.hits().keySet())

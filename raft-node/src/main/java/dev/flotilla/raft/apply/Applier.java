@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the state machines of all groups of one node, off the loop's thread, so that slow work
- * delays no heartbeat (H26).
+ * Runs the state machines of one group or of all, off the loop's thread, so that slow work delays
+ * no heartbeat (H26). One thread at a time calls it; {@link #submit} is thread-safe.
  *
  * <p>The queue needs no limit: per group, the loop submits at most one window of entries and a
  * bounded number of requests.
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * continue (H30). A failed disk or damaged files stop the whole node, because all groups share the
  * disk. When the disk is full, the work is kept and retried; queries are still answered.
  */
-public final class Applier {
+public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   private static final Logger log = LoggerFactory.getLogger(Applier.class);
 
   /** Maximum bytes of entries in one call of a state machine (H52). */
@@ -75,10 +75,17 @@ public final class Applier {
     handles.values().forEach(this::touch);
   }
 
+  @Override
+  public List<Applier> workers() {
+    return List.of(this);
+  }
+
+  @Override
   public void onWork(Runnable action) {
     wakeUp = action;
   }
 
+  @Override
   public void submit(ApplierWork work) {
     synchronized (queue) {
       queue.add(work);
@@ -86,10 +93,22 @@ public final class Applier {
     wakeUp.run();
   }
 
-  /** Does queued work; returns the nanoseconds until the next call is due. */
+  @Override
   public long pass() {
     long startedNanos = clock.nanoTime();
-    retryBlocked(startedNanos);
+    long waitNanos = work();
+    replies.flush();
+    metrics.applierBusyNanos.addAndGet(clock.nanoTime() - startedNanos);
+    return waitNanos;
+  }
+
+  ReplyOutbox replies() {
+    return replies;
+  }
+
+  /** A pass that leaves it to the caller to flush the {@link #replies}. */
+  long work() {
+    retryBlocked(clock.nanoTime());
     boolean more;
     synchronized (queue) {
       while (!queue.isEmpty() && taken.size() < MAX_TASKS_PER_PASS) {
@@ -106,8 +125,6 @@ public final class Applier {
     }
     touched.clear();
     long waitNanos = Math.min(expireWaiting(), untilRetryNanos());
-    replies.flush();
-    metrics.applierBusyNanos.addAndGet(clock.nanoTime() - startedNanos);
     return more ? 0 : waitNanos;
   }
 
@@ -131,7 +148,7 @@ public final class Applier {
         close(handle, "this node has closed its replica");
         close.then().run();
       }
-      case ApplierWork.Drain drain -> drain();
+      case ApplierWork.Drain drain -> drain(drain.then());
     }
   }
 
@@ -426,9 +443,9 @@ public final class Applier {
     listener.onEvent(new ApplyEvent.Flushed(handle.group, position));
   }
 
-  private void drain() {
+  private void drain(Runnable then) {
     handles.values().forEach(handle -> flush(handle, true));
-    listener.onEvent(new ApplyEvent.Drained());
+    then.run();
   }
 
   private void status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer) {
@@ -524,7 +541,7 @@ public final class Applier {
     }
   }
 
-  /** Answers the remaining requests and closes the state machines. Called after the last pass. */
+  @Override
   public void close() {
     synchronized (queue) {
       taken.addAll(queue);

@@ -10,8 +10,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Work that the loop submits to the applier, done in order. */
+/** Work that the loop submits to the applier, done in order within a group. */
 public sealed interface ApplierWork {
+
+  /** Work for the open state machine of one group. */
+  sealed interface OfGroup extends ApplierWork {
+    int group();
+  }
 
   /**
    * Apply committed entries that follow the previous ones.
@@ -20,7 +25,7 @@ public sealed interface ApplierWork {
    */
   record Apply(
       int group, List<Entry> entries, List<PendingProposals.Proposal> proposals, long bytes)
-      implements ApplierWork {}
+      implements OfGroup {}
 
   /**
    * Answer queries from a state that has applied {@code minIndex}.
@@ -36,15 +41,15 @@ public sealed interface ApplierWork {
       long term,
       long leaseEndNanos,
       long groupMillis)
-      implements ApplierWork {}
+      implements OfGroup {}
 
   /** Replace the state by the snapshot in this folder. */
-  record Install(int group, SnapshotMeta base, String directory) implements ApplierWork {}
+  record Install(int group, SnapshotMeta base, String directory) implements OfGroup {}
 
-  record Checkpoint(int group, String staging) implements ApplierWork {}
+  record Checkpoint(int group, String staging) implements OfGroup {}
 
   /** Make the state durable. {@code whole}: all of it, now. */
-  record Flush(int group, boolean whole) implements ApplierWork {}
+  record Flush(int group, boolean whole) implements OfGroup {}
 
   /** Add each replica's state hash and the applied index it belongs to. */
   record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer)
@@ -52,7 +57,7 @@ public sealed interface ApplierWork {
 
   /** Run a function that leaves the state as it is, between two applies. */
   record Visit<T>(int group, Function<StateMachine, T> visitor, CompletableFuture<T> answer)
-      implements ApplierWork {
+      implements OfGroup {
 
     /** A failure concerns only the caller. A failed disk shows itself at the next apply. */
     void run(StateMachineHandle handle) {
@@ -78,8 +83,12 @@ public sealed interface ApplierWork {
    *
    * @param then runs on the applier's thread, after the group's last event
    */
-  record Close(int group, Runnable then) implements ApplierWork {}
+  record Close(int group, Runnable then) implements OfGroup {}
 
-  /** Flush every state machine before the node stops. */
-  record Drain() implements ApplierWork {}
+  /**
+   * Flush every state machine before the node stops.
+   *
+   * @param then runs on any thread, after the last flush
+   */
+  record Drain(Runnable then) implements ApplierWork {}
 }

@@ -5,6 +5,7 @@ import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.node.AgentRunner;
 import dev.flotilla.raft.node.FileThread;
@@ -14,6 +15,7 @@ import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.raft.replica.StorageFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -31,9 +33,7 @@ final class NodeThreads {
   private final NodeOptions options;
   private final NodeEnvironment env;
   private final FileThread files;
-  private final AgentRunner loop;
-  private final AgentRunner applier;
-  private final AgentRunner snapshots;
+  private final List<AgentRunner> threads = new ArrayList<>();
 
   private NodeThreads(
       NodeOptions options,
@@ -46,12 +46,14 @@ final class NodeThreads {
     this.runtime = runtime;
     this.files = files;
     String name = options.name();
-    this.loop = thread(name + "-loop", runtime.loop()::pass, fatal);
-    this.applier = thread(name + "-applier", runtime.applier()::pass, fatal);
-    this.snapshots = thread(name + "-snapshot", runtime.snapshots()::pass, fatal);
-    runtime.loop().onEvents(loop::wake);
-    runtime.applier().onWork(applier::wake);
-    runtime.snapshots().onWork(snapshots::wake);
+    runtime.loop().onEvents(thread(name + "-loop", runtime.loop()::pass, fatal)::wake);
+    List<? extends ApplyExecutor.Worker> workers = runtime.applier().workers();
+    for (int i = 0; i < workers.size(); i++) {
+      ApplyExecutor.Worker worker = workers.get(i);
+      String suffix = workers.size() == 1 ? "-applier" : "-applier-" + (i + 1);
+      worker.onWork(thread(name + suffix, worker::pass, fatal)::wake);
+    }
+    runtime.snapshots().onWork(thread(name + "-snapshot", runtime.snapshots()::pass, fatal)::wake);
   }
 
   /** Recovers and starts the node and its transport. */
@@ -75,9 +77,7 @@ final class NodeThreads {
       files.close();
       throw e;
     }
-    node.loop.start();
-    node.applier.start();
-    node.snapshots.start();
+    node.threads.forEach(AgentRunner::start);
     env.transport().start(node.runtime.receiver());
     return node;
   }
@@ -87,12 +87,9 @@ final class NodeThreads {
    * locked too.
    */
   boolean stop() {
-    loop.stop();
-    applier.stop();
-    snapshots.stop();
-    boolean ended = loop.join(JOIN_MILLIS);
-    ended &= applier.join(JOIN_MILLIS);
-    ended &= snapshots.join(JOIN_MILLIS);
+    threads.forEach(AgentRunner::stop);
+    // The first thread that does not end decides, so a hanging disk costs one wait, not one each.
+    boolean ended = threads.stream().allMatch(thread -> thread.join(JOIN_MILLIS));
     env.transport().close();
     if (!ended) {
       // A thread stuck in a system call may still use the files; they stay open until the process
@@ -105,8 +102,9 @@ final class NodeThreads {
     return true;
   }
 
-  private static AgentRunner thread(String name, LongSupplier pass, FatalHandler fatal) {
-    return new AgentRunner(name, pass, e -> failed(fatal, name, e));
+  private AgentRunner thread(String name, LongSupplier pass, FatalHandler fatal) {
+    threads.add(new AgentRunner(name, pass, e -> failed(fatal, name, e)));
+    return threads.getLast();
   }
 
   private static void failed(FatalHandler fatal, String thread, Throwable cause) {

@@ -412,7 +412,8 @@ public final class NodeLoop {
     if (drain != null) {
       drain.join(requested.done());
     } else {
-      drain = new ShutdownDrain(context, replicas, requested.deadlineNanos(), requested.done());
+      drain =
+          new ShutdownDrain(context, queue, replicas, requested.deadlineNanos(), requested.done());
     }
   }
 

@@ -20,7 +20,7 @@ import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.NodeProvider;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.ReplicaSpec;
-import dev.flotilla.raft.apply.Applier;
+import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.apply.SnapshotWorker;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.log.WriteAheadLog;
@@ -56,7 +56,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private final ReplicaSet replicas;
   private final EventQueue queue;
   private final NodeLoop loop;
-  private final Applier applier;
+  private final ApplyExecutor applier;
   private final SnapshotWorker snapshots;
   private final ClientIngress ingress;
   private final NodeReceiver receiver;
@@ -91,7 +91,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     NodeOptions.Limits limits = options.limits();
     queue = new EventQueue(limits.maxPeerBytes());
     snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), queue);
-    applier = new Applier(env.clock(), queue, metrics, new TreeMap<>());
+    applier = ApplyExecutor.of(options.applyThreads(), env.clock(), queue, metrics);
     ReplicaContext context = new ReplicaContext(options, env, metrics, events, applier, snapshots);
     replicas = new ReplicaSet(context, queue, wal, onDisk, opener);
     recovered.forEach(replicas::add);
@@ -105,7 +105,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return loop;
   }
 
-  public Applier applier() {
+  public ApplyExecutor applier() {
     return applier;
   }
 

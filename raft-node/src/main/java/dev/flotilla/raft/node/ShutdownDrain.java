@@ -1,6 +1,7 @@
 package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.apply.ApplierWork;
+import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.replica.Replica;
 import dev.flotilla.raft.replica.ReplicaContext;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ final class ShutdownDrain {
   }
 
   private final ReplicaContext context;
+  private final ApplyEvent.Listener events;
   private final SortedMap<Integer, Replica> replicas;
   private final long deadlineNanos;
   private final List<CompletableFuture<Void>> waiters = new ArrayList<>();
@@ -36,10 +38,12 @@ final class ShutdownDrain {
 
   ShutdownDrain(
       ReplicaContext context,
+      ApplyEvent.Listener events,
       SortedMap<Integer, Replica> replicas,
       long deadlineNanos,
       CompletableFuture<Void> done) {
     this.context = context;
+    this.events = events;
     this.replicas = replicas;
     this.deadlineNanos = deadlineNanos;
     waiters.add(done);
@@ -79,7 +83,7 @@ final class ShutdownDrain {
     if (stage == Stage.FINISHING
         && (late || replicas.values().stream().allMatch(Replica::isDrained))) {
       stage = Stage.FLUSHING;
-      context.applier.submit(new ApplierWork.Drain());
+      context.applier.submit(new ApplierWork.Drain(() -> events.onEvent(new ApplyEvent.Drained())));
     }
     if (stage == Stage.FLUSHING && late) {
       log.warn("{}: stopping without having flushed everything", context.options.name());

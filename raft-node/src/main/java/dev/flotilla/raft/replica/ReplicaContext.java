@@ -4,7 +4,7 @@ import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeEvents;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.apply.Applier;
+import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.apply.SnapshotWorker;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.request.ReplyOutbox;
@@ -19,7 +19,7 @@ public final class ReplicaContext {
   public final Clock clock;
   public final NodeMetrics metrics;
   public final PeerOutbox peers;
-  public final Applier applier;
+  public final ApplyExecutor applier;
   public final SnapshotWorker snapshots;
   public final DiskSpaceMonitor disk;
   public final NodeEvents events;
@@ -38,7 +38,7 @@ public final class ReplicaContext {
       NodeEnvironment env,
       NodeMetrics metrics,
       NodeEvents events,
-      Applier applier,
+      ApplyExecutor applier,
       SnapshotWorker snapshots) {
     this.options = options;
     this.addresses = new NodeAddresses(options);

@@ -41,6 +41,19 @@ public final class ReplyOutbox {
     return answer(call, refusal(outcome, error, message));
   }
 
+  public boolean isEmpty() {
+    return touched.isEmpty();
+  }
+
+  /** Leaves it to the other outbox to flush what was answered here. */
+  public void moveTo(ReplyOutbox other) {
+    if (!touched.isEmpty()) {
+      other.touched.addAll(touched);
+      touched.clear();
+      last = null;
+    }
+  }
+
   public void flush() {
     if (touched.isEmpty()) {
       return;

@@ -10,6 +10,7 @@ import dev.flotilla.raft.BackupHandler;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.env.Clock;
@@ -242,11 +243,15 @@ final class RuntimeCluster implements AutoCloseable {
       if (node.assembly != null && !node.paused) {
         node.assembly.loop().pass();
         if (!node.applierPaused) {
-          node.assembly.applier().pass();
+          apply(node.assembly);
         }
         node.assembly.snapshots().pass();
       }
     }
+  }
+
+  private static void apply(NodeRuntime node) {
+    node.applier().workers().forEach(ApplyExecutor.Worker::pass);
   }
 
   void run(long millis) {
@@ -296,7 +301,7 @@ final class RuntimeCluster implements AutoCloseable {
   NodeStatus hashedStatus(int id) {
     CompletableFuture<NodeStatus> answer = nodes.get(id).assembly().status(true);
     nodes.get(id).assembly().loop().pass();
-    nodes.get(id).assembly().applier().pass();
+    apply(nodes.get(id).assembly());
     return answer.join();
   }
 

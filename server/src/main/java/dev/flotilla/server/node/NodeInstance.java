@@ -282,7 +282,8 @@ public final class NodeInstance {
         tuning.raft(heapBytes).withQuiesce(replicas >= MIN_GROUPS_TO_QUIESCE),
         tuning.wal(),
         tuning.snapshots(),
-        tuning.node(heapBytes));
+        tuning.node(heapBytes),
+        ProcessSize.current().applyThreads());
   }
 
   /** Completes when the cluster has removed the node, or refuses it. The caller then stops it. */

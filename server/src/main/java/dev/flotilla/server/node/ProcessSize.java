@@ -59,6 +59,11 @@ public record ProcessSize(
     return memoryBytes == 0 ? 1 : Math.clamp(cores / 4, 1, 4);
   }
 
+  /** Threads for a node's state machines. Most start only while others wait for the disk. */
+  int applyThreads() {
+    return memoryBytes == 0 ? 2 : Math.clamp(cores, 4, 32);
+  }
+
   /** Nodes that share a process get an event loop each; a node on its own may get several. */
   int eventLoops(int nodes) {
     return Math.clamp(Math.max(nodes, memoryBytes == 0 ? 1 : Math.min(cores / 4, 4)), 1, cores);
@@ -79,11 +84,12 @@ public record ProcessSize(
   /** A node's part, for the log. */
   String describeNode() {
     RocksDbResources.Options engines = engines();
-    return "rocksdb=%s memtables=%s event-loops=%d flush-threads=%d compaction-threads=%d"
+    return "rocksdb=%s memtables=%s event-loops=%d apply-threads=%d flush-threads=%d compaction-threads=%d"
         .formatted(
             mebibytes(engines.cacheBytes()),
             mebibytes(engines.memtableBytes()),
             eventLoops(1),
+            applyThreads(),
             engines.flushThreads(),
             engines.compactionThreads());
   }

@@ -13,6 +13,7 @@ import java.util.TreeMap;
  * @param driftPerMillion maximum drift of a machine's monotonic clock, in either direction
  * @param maxWakeDelayNanos maximum time that a thread with work waits for a processor
  * @param restartMillis delay before a process that exited is restarted
+ * @param applyThreads of each node
  */
 public record ClusterPlan(
     Topology topology,
@@ -22,7 +23,43 @@ public record ClusterPlan(
     SnapshotExchange.Options snapshots,
     int driftPerMillion,
     long maxWakeDelayNanos,
-    int restartMillis) {
+    int restartMillis,
+    int applyThreads) {
+
+  /** Each node has one thread for its state machines. */
+  public ClusterPlan(
+      Topology topology,
+      RaftOptions raft,
+      WalOptions wal,
+      NodeOptions.Limits limits,
+      SnapshotExchange.Options snapshots,
+      int driftPerMillion,
+      long maxWakeDelayNanos,
+      int restartMillis) {
+    this(
+        topology,
+        raft,
+        wal,
+        limits,
+        snapshots,
+        driftPerMillion,
+        maxWakeDelayNanos,
+        restartMillis,
+        1);
+  }
+
+  public ClusterPlan withApplyThreads(int threads) {
+    return new ClusterPlan(
+        topology,
+        raft,
+        wal,
+        limits,
+        snapshots,
+        driftPerMillion,
+        maxWakeDelayNanos,
+        restartMillis,
+        threads);
+  }
 
   NodeOptions nodeOptions(int node) {
     Map<Integer, String> addresses = new TreeMap<>();
@@ -30,6 +67,6 @@ public record ClusterPlan(
       addresses.put(id, Topology.address(id));
     }
     return new NodeOptions(
-        node, "n" + node, World.CLUSTER, addresses, raft, wal, snapshots, limits);
+        node, "n" + node, World.CLUSTER, addresses, raft, wal, snapshots, limits, applyThreads);
   }
 }

@@ -5,6 +5,7 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.raft.NodeEnvironment;
+import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
@@ -18,6 +19,7 @@ import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.raft.transport.CurrentMembers;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -32,6 +34,9 @@ public final class Host {
 
   /** A hundredth of a disk that other programs use too. */
   private static final long DISK_PERCENT_BYTES = 1L << 30;
+
+  /** Keeps the random streams of a node's appliers apart from each other and from all others. */
+  private static final long APPLIER_STREAM_STEP = 1L << 40;
 
   /** One node process. */
   private record NodeProcess(
@@ -336,14 +341,17 @@ public final class Host {
     long from = world.timeline().nowNanos() + clock.takeDiskDelayNanos();
     SimulatedThread loop =
         new SimulatedThread(this, LOOP, id * 10L + 1, from, runtime.loop()::pass);
-    SimulatedThread applier =
-        new SimulatedThread(this, "applier", id * 10L + 2, from, runtime.applier()::pass);
     SimulatedThread snapshots =
         new SimulatedThread(this, "snapshots", id * 10L + 3, from, runtime.snapshots()::pass);
     runtime.loop().onEvents(loop::wake);
-    runtime.applier().onWork(applier::wake);
     runtime.snapshots().onWork(snapshots::wake);
-    List<SimulatedThread> threads = List.of(loop, applier, snapshots);
+    List<SimulatedThread> threads = new ArrayList<>(List.of(loop));
+    for (ApplyExecutor.Worker worker : runtime.applier().workers()) {
+      long stream = id * 10L + 2 + (threads.size() - 1) * APPLIER_STREAM_STEP;
+      threads.add(new SimulatedThread(this, "applier", stream, from, worker::pass));
+      worker.onWork(threads.getLast()::wake);
+    }
+    threads.add(snapshots);
     process = new NodeProcess(generation, environment, runtime, port, threads);
     replicas.recovered(runtime);
     world.trace().event(id, "start", generation, 0, 0);

@@ -1,0 +1,119 @@
+package dev.flotilla.raft.apply;
+
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.raft.NodeMetrics;
+import dev.flotilla.raft.env.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Gives each group an {@link Applier} of its own, which an {@link ApplyScheduler} runs on any of
+ * its workers. A group that waits for the disk thus occupies one worker, and no other group is
+ * queued behind it.
+ */
+final class ParallelAppliers implements ApplyExecutor {
+  private final Clock clock;
+  private final ApplyEvent.Listener listener;
+  private final NodeMetrics metrics;
+  private final ApplyScheduler scheduler;
+
+  /** The loop adds an applier. The worker that has closed its state machine removes it. */
+  private final Map<Integer, Applier> appliers = new ConcurrentHashMap<>();
+
+  ParallelAppliers(int workers, Clock clock, ApplyEvent.Listener listener, NodeMetrics metrics) {
+    this.clock = clock;
+    this.listener = listener;
+    this.metrics = metrics;
+    this.scheduler = new ApplyScheduler(workers, clock, metrics.applierBusyNanos);
+  }
+
+  @Override
+  public List<? extends Worker> workers() {
+    return scheduler.workers();
+  }
+
+  @Override
+  public void submit(ApplierWork work) {
+    switch (work) {
+      case ApplierWork.Open open -> open(open);
+      case ApplierWork.Close close -> close(close);
+      case ApplierWork.OfGroup ofGroup -> applier(ofGroup.group()).submit(work);
+      case ApplierWork.Status status -> status(status.status(), status.answer());
+      case ApplierWork.Drain drain -> drain(drain.then());
+    }
+  }
+
+  private Applier applier(int group) {
+    Applier applier = appliers.get(group);
+    if (applier == null) {
+      throw new IllegalStateException("no state machine for group " + group);
+    }
+    return applier;
+  }
+
+  private void open(ApplierWork.Open open) {
+    Applier applier = new Applier(clock, listener, metrics, new TreeMap<>());
+    applier.onWork(scheduler.register(applier::work, applier.replies()));
+    if (appliers.putIfAbsent(open.handle().group, applier) != null) {
+      throw new IllegalStateException("group " + open.handle().group + " is open already");
+    }
+    applier.submit(open);
+  }
+
+  private void close(ApplierWork.Close close) {
+    Runnable closed =
+        () -> {
+          appliers.remove(close.group());
+          close.then().run();
+        };
+    applier(close.group()).submit(new ApplierWork.Close(close.group(), closed));
+  }
+
+  /** Each applier gets a builder of its own, because builders are not thread-safe. */
+  private void status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer) {
+    List<CompletableFuture<NodeStatus>> parts = new ArrayList<>();
+    for (ReplicaStatus replica : status.getReplicasList()) {
+      CompletableFuture<NodeStatus> part = new CompletableFuture<>();
+      parts.add(part);
+      applier(replica.getGroup())
+          .submit(new ApplierWork.Status(NodeStatus.newBuilder().addReplicas(replica), part));
+    }
+    var _ =
+        CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+            .whenComplete((_, failure) -> {
+              if (failure != null) {
+                answer.completeExceptionally(failure);
+                return;
+              }
+              status.clearReplicas();
+              parts.forEach(part -> status.addReplicas(part.join().getReplicas(0)));
+              answer.complete(status.build());
+            });
+  }
+
+  private void drain(Runnable then) {
+    List<Applier> all = List.copyOf(appliers.values());
+    // One more for this call, so that a node without groups ends too.
+    AtomicInteger left = new AtomicInteger(all.size() + 1);
+    Runnable flushed =
+        () -> {
+          if (left.decrementAndGet() == 0) {
+            then.run();
+          }
+        };
+    all.forEach(applier -> applier.submit(new ApplierWork.Drain(flushed)));
+    flushed.run();
+  }
+
+  @Override
+  public void close() {
+    scheduler.flushReplies();
+    appliers.values().forEach(Applier::close);
+  }
+}

@@ -1,0 +1,193 @@
+package dev.flotilla.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.raft.v1.BulkMessage;
+import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.raft.apply.SavedStateMachine;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.core.RaftOptions;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.env.SystemClock;
+import dev.flotilla.raft.env.SystemStreams;
+import dev.flotilla.raft.env.Transport;
+import dev.flotilla.raft.fsm.SimpleStateMachine;
+import dev.flotilla.raft.log.WalOptions;
+import dev.flotilla.raft.node.RecordingClient;
+import dev.flotilla.raft.snapshot.SnapshotExchange;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One node with its threads, whose state machines can be made to wait as for a disk. */
+final class ParallelApplyTest {
+  private static final int GROUPS = 6;
+  private static final int TIMEOUT_SECONDS = 60;
+  private static final String SLOW = "slow";
+
+  @TempDir Path folder;
+  private final Semaphore waiting = new Semaphore(0);
+  private final CompletableFuture<Void> diskAnswers = new CompletableFuture<>();
+  private final AtomicInteger saves = new AtomicInteger();
+  private final List<String> fatal = new CopyOnWriteArrayList<>();
+  private final RecordingClient client = new RecordingClient();
+  private NioDisk disk;
+  private RaftNode node;
+
+  /** Counts its commands, in a field that only the node's locks publish. */
+  private final class Counter implements SimpleStateMachine {
+    private long count;
+
+    @Override
+    public byte[] apply(byte[] command) {
+      count++;
+      return query(command);
+    }
+
+    @Override
+    public byte[] query(byte[] query) {
+      if (new String(query, UTF_8).equals(SLOW)) {
+        waiting.release();
+        diskAnswers.join();
+      }
+      return Long.toString(count).getBytes(UTF_8);
+    }
+
+    @Override
+    public byte[] save() {
+      saves.incrementAndGet();
+      return query(new byte[0]);
+    }
+
+    @Override
+    public void load(byte[] saved) {
+      count = Long.parseLong(new String(saved, UTF_8));
+    }
+  }
+
+  private static final class NoPeers implements Transport {
+    @Override
+    public void start(Receiver receiver) {}
+
+    @Override
+    public void send(int toNode, MessageBatch batch) {}
+
+    @Override
+    public boolean sendBulk(int toNode, BulkMessage message) {
+      return false;
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    disk = new NioDisk(folder);
+    node =
+        RaftNode.start(
+            new NodeOptions(
+                1,
+                "n1",
+                "test",
+                Map.of(1, "h:1"),
+                RaftOptions.DEFAULT,
+                new WalOptions(1 << 20, 1 << 16),
+                SnapshotExchange.Options.DEFAULT,
+                NodeOptions.Limits.DEFAULT,
+                4),
+            new NodeEnvironment(new SystemClock(), disk, new NoPeers(), new SystemStreams()),
+            IntStream.rangeClosed(1, GROUPS).mapToObj(this::spec).toList(),
+            (code, reason, cause) -> fatal.add(code + " " + reason));
+    for (int group = 1; group <= GROUPS; group++) {
+      node.leaderOf(group).get(TIMEOUT_SECONDS, SECONDS);
+    }
+  }
+
+  private ReplicaSpec spec(int group) {
+    return new ReplicaSpec(
+        group,
+        "g" + group,
+        Membership.ofVoters(Set.of(1)),
+        true,
+        ReplicaSpec.DEFAULT_MAX_COMMAND_BYTES,
+        directory -> new SavedStateMachine(disk, directory, new Counter()));
+  }
+
+  @AfterEach
+  void stop() {
+    diskAnswers.complete(null);
+    node.close();
+    assertThat(fatal).isEmpty();
+  }
+
+  private long command(int group, String text) {
+    return client.command(node.handler()::submit, group, text, TIMEOUT_SECONDS * 1_000);
+  }
+
+  private String result(long id) {
+    if (!client.isAnswered(id)) {
+      await()
+          .pollInterval(Duration.ofMillis(2))
+          .atMost(TIMEOUT_SECONDS, SECONDS)
+          .until(() -> client.isAnswered(id));
+    }
+    return client.reply(id).getResult().toStringUtf8();
+  }
+
+  @Test
+  void h26AReadAndAWriteThatWaitForTheDiskHoldUpOnlyTheirOwnGroups() throws Exception {
+    long read = client.query(node.handler()::submit, 1, SLOW);
+    long write = command(2, SLOW);
+    assertThat(waiting.tryAcquire(2, TIMEOUT_SECONDS, SECONDS)).isTrue();
+    long behind = command(2, "");
+    CompletableFuture<NodeStatus> status = node.handler().status(true);
+
+    for (int group = 3; group <= GROUPS; group++) {
+      assertThat(result(command(group, ""))).isEqualTo("1");
+      assertThat(result(client.query(node.handler()::submit, group, ""))).isEqualTo("1");
+    }
+    assertThat(node.deleteReplica(3, 0).get(TIMEOUT_SECONDS, SECONDS)).isTrue();
+    assertThat(node.openReplica(spec(GROUPS + 1)).get(TIMEOUT_SECONDS, SECONDS)).isTrue();
+    assertThat(List.of(read, write, behind)).noneMatch(client::isAnswered);
+    assertThat(status).isNotDone();
+
+    diskAnswers.complete(null);
+    assertThat(List.of(result(read), result(write), result(behind))).containsExactly("0", "1", "2");
+    assertThat(status.get(TIMEOUT_SECONDS, SECONDS).getReplicasList())
+        .allMatch(replica -> replica.getStateHash() != 0)
+        .extracting(ReplicaStatus::getGroup)
+        .containsExactly(1, 2, 3, 4, 5, 6);
+  }
+
+  @Test
+  void eachGroupKeepsItsOrderAndAShutdownSavesThemAll() throws Exception {
+    List<Long> ids = new ArrayList<>();
+    for (int i = 0; i < 1_000 * GROUPS; i++) {
+      ids.add(command(1 + i % GROUPS, ""));
+    }
+    for (int i = 0; i < ids.size(); i++) {
+      assertThat(result(ids.get(i))).isEqualTo(Integer.toString(1 + i / GROUPS));
+    }
+    saves.set(0);
+    node.shutdown(TIMEOUT_SECONDS * 1_000);
+    assertThat(saves).hasValue(GROUPS);
+  }
+}
