@@ -1,34 +1,19 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.connection.GrpcConnections;
-import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.discovery.Discovery;
-import dev.flotilla.client.discovery.LayoutSources;
-import dev.flotilla.client.discovery.Rediscovery;
-import dev.flotilla.client.history.DirectFeeds;
-import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
-import dev.flotilla.client.meta.MetaFollower;
-import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.EpochRound;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.client.routing.RangeDelete;
 import dev.flotilla.client.routing.RangeDelete.Progress;
-import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
-import dev.flotilla.client.routing.RouterOptions;
-import dev.flotilla.client.routing.ValueReader;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.net.Network;
 import dev.flotilla.range.KeyInterval;
@@ -37,12 +22,10 @@ import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -56,28 +39,17 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Connections, threads and router. Clients derived by {@link FlotillaClient#withTimeout} share
- * them.
- */
+/** Connections and threads. Clients derived by {@link FlotillaClient#withTimeout} share them. */
 final class ClientRuntime implements AutoCloseable {
   /** Extra time for an answer after its deadline. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** For the requests of open watches, which repeat them for as long as it takes. */
-  private static final CallOptions WATCH_CALL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
-
   private final Network network;
   private final @Nullable Credentials credentials;
   private final ThreadTimer timer;
-  private final GrpcConnections connections;
-  private final Router router;
-  private final MergingScan walk;
-  private final ValueReader values;
-  private final Optional<MetaFollower> layout;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
-  final KeyWatches watches;
+  final ClusterPath path;
   final OpenLeases leases = new OpenLeases(this::isOwnThread);
 
   private volatile boolean closed;
@@ -90,43 +62,40 @@ final class ClientRuntime implements AutoCloseable {
     }
   }
 
-  private ClientRuntime(
-      Network network,
-      ThreadTimer timer,
-      @Nullable Credentials credentials,
-      Layout layout,
-      List<String> addresses) {
-    this.network = network;
-    this.credentials = credentials;
-    this.timer = timer;
-    this.connections =
-        new GrpcConnections(Map.of(), NodeClient.Options.of(layout.clusterId()), network);
-    RouterEnvironment environment = environment(timer);
-    this.router =
-        new Router(
-            layout,
-            connections,
-            environment,
-            RouterOptions.defaults().withDefaultTimeout(FlotillaClientBuilder.MAX_TIMEOUT),
-            isPresent("io.micrometer.core.instrument.Metrics")
-                ? ClientMeters.global()
-                : RouterEvents.NONE);
-    this.walk = new MergingScan(router, System::nanoTime, timer);
-    this.values = new ValueReader(router, System::nanoTime);
-    TaskLoop loop = new TaskLoop(this::onLoop, environment);
-    this.watches =
-        new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
-    Rediscovery.attach(router, () -> discoverAgain(addresses, environment), timer);
-    router.warmUp();
-    this.layout = MetaLayout.follow(router, environment);
-  }
-
-  /** With sources of its own, so that no HTTP client and its threads stay in between. */
-  private CompletableFuture<Layout> discoverAgain(
-      List<String> addresses, RouterEnvironment environment) {
-    LayoutSources sources = new LayoutSources(addresses, network, credentials);
-    return Discovery.askOnce(sources.all(), router.layout().clusterId(), environment)
-        .whenComplete((unusedResult, unusedFailure) -> sources.close());
+  /**
+   * Finds the cluster.
+   *
+   * @throws IllegalArgumentException when an address is malformed
+   * @throws NotAppliedException when no cluster is found
+   */
+  ClientRuntime(ConnectionSettings settings) {
+    this.credentials = load(settings.files());
+    this.network = new Network(1).with(credentials);
+    this.timer = new ThreadTimer("flotilla-client-timer");
+    TaskLoop loop =
+        new TaskLoop(
+            this::onLoop, new RouterEnvironment(System::nanoTime, timer, new SecureRandom()));
+    RouterEvents events =
+        isPresent("io.micrometer.core.instrument.Metrics")
+            ? ClientMeters.global()
+            : RouterEvents.NONE;
+    try {
+      this.path =
+          settings.usesBalancers(credentials)
+              ? BalancerPath.open(settings, credentials, loop, events)
+              : DirectPath.open(settings, credentials, network, loop, events);
+    } catch (ExecutionException e) {
+      stopThreads();
+      Throwable cause = e.getCause() == null ? e : e.getCause();
+      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, String.valueOf(cause.getMessage()));
+    } catch (InterruptedException e) {
+      stopThreads();
+      Thread.currentThread().interrupt();
+      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while connecting");
+    } catch (RuntimeException e) {
+      stopThreads();
+      throw e;
+    }
   }
 
   /** The network has one loop, so tasks run one after another. */
@@ -140,45 +109,12 @@ final class ClientRuntime implements AutoCloseable {
     }
   }
 
-  private static RouterEnvironment environment(ThreadTimer timer) {
-    return new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
-  }
-
   private static boolean isPresent(String className) {
     try {
       Class.forName(className, false, ClientRuntime.class.getClassLoader());
       return true;
     } catch (ClassNotFoundException e) {
       return false;
-    }
-  }
-
-  /**
-   * @throws IllegalArgumentException when an address is malformed
-   * @throws NotAppliedException when no cluster is found
-   */
-  static ClientRuntime open(
-      List<String> addresses,
-      @Nullable String clusterId,
-      Duration timeout,
-      @Nullable CertificateFiles files) {
-    Credentials credentials = load(files);
-    Network network = new Network(1).with(credentials);
-    ThreadTimer timer = new ThreadTimer("flotilla-client-timer");
-    try (LayoutSources sources = new LayoutSources(addresses, network, credentials)) {
-      Layout layout = Discovery.find(sources.all(), clusterId, timeout, environment(timer)).get();
-      return new ClientRuntime(network, timer, credentials, layout, addresses);
-    } catch (ExecutionException e) {
-      close(network, timer, credentials);
-      Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, String.valueOf(cause.getMessage()));
-    } catch (InterruptedException e) {
-      close(network, timer, credentials);
-      Thread.currentThread().interrupt();
-      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while connecting");
-    } catch (RuntimeException e) {
-      close(network, timer, credentials);
-      throw e;
     }
   }
 
@@ -190,7 +126,8 @@ final class ClientRuntime implements AutoCloseable {
     }
   }
 
-  private static void close(Network network, ThreadTimer timer, @Nullable Credentials credentials) {
+  private void stopThreads() {
+    closed = true;
     timer.close();
     network.close();
     if (credentials != null) {
@@ -201,9 +138,9 @@ final class ClientRuntime implements AutoCloseable {
   CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     CompletableFuture<KvAnswer> answer =
         switch (request) {
-          case KvRequest.Scan scan -> walk.page(scan, options);
-          case KvRequest.Get get -> values.read(get, options, ValueReader.MemoryQuota.UNLIMITED);
-          default -> router.execute(request, options);
+          case KvRequest.Scan scan -> path.page(scan, options);
+          case KvRequest.Get get -> path.read(get, options);
+          default -> path.keys().execute(request, options);
         };
     return untilClosed(request.command(), answer, answer::complete);
   }
@@ -215,7 +152,7 @@ final class ClientRuntime implements AutoCloseable {
         options.identity() == null
             ? requests.stream().filter(KvRequest::command).toList()
             : List.of();
-    List<CompletableFuture<KvAnswer>> written = router.executeAll(writes, options);
+    List<CompletableFuture<KvAnswer>> written = path.keys().executeAll(writes, options);
     var unused =
         untilClosed(
             true,
@@ -233,7 +170,7 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
-    CompletableFuture<MvccAnswer> answer = router.execute(request, options);
+    CompletableFuture<MvccAnswer> answer = path.keyspaces().execute(request, options);
     return untilClosed(request instanceof MvccRequest.Execute, answer, answer::complete);
   }
 
@@ -265,7 +202,7 @@ final class ClientRuntime implements AutoCloseable {
    * @throws NotAppliedException when the cluster has none
    */
   int keyspace(@Nullable String name) {
-    for (GroupView group : router.layout().groups()) {
+    for (GroupView group : path.keys().layout().groups()) {
       boolean keyspace = group.kind() == GroupKind.MVCC && !group.isMeta();
       if (keyspace && (name == null || group.name().equals(name))) {
         return group.id();
@@ -280,14 +217,20 @@ final class ClientRuntime implements AutoCloseable {
   /** Names of the groups with users' keys that do not answer a probe in time. */
   List<String> unavailableGroups(CallOptions options) {
     checkMayBlock();
+    CompletableFuture<Boolean> learned = path.learnGroups(options);
+    boolean reached =
+        await(
+            untilClosed(false, learned, closing -> learned.complete(false)), options, why -> false);
     Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
-    for (GroupView group : router.groups()) {
+    for (GroupView group : path.keys().groups()) {
       // No request needs a group that is still being founded, or has given all its slots away.
       if (!group.isMeta() && (group.kind() == GroupKind.MVCC || group.slots() > 0)) {
         failed.put(
             group.name(),
-            execute(new KvRequest.Probe(group.id()), options)
-                .thenApply(KvAnswer.Failed.class::isInstance));
+            reached
+                ? execute(new KvRequest.Probe(group.id()), options)
+                    .thenApply(KvAnswer.Failed.class::isInstance)
+                : CompletableFuture.completedFuture(true));
       }
     }
     failed.values().removeIf(probe -> !await(probe, options, ignored -> true));
@@ -299,26 +242,13 @@ final class ClientRuntime implements AutoCloseable {
    *
    * @throws NotAppliedException when a group did not answer in time
    */
-  WatchPosition currentPosition(CallOptions options) {
+  WatchPosition currentPosition(KeyInterval keys, CallOptions options) {
     checkMayBlock();
-    EpochRound<MvccAnswer> round = watches.askAllGroups(options, /* patient= */ false);
-    var unused = untilClosed(false, round.result(), ignored -> round.stop());
-    EpochRound.Result<MvccAnswer> result =
-        await(
-            round.result(),
-            options,
-            ignored -> {
-              round.stop();
-              return round.result().join();
-            });
-    if (result.failure() instanceof KvAnswer.Failed failed) {
-      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, failed.message());
-    }
-    if (result.answers().size() < result.layout().kvGroups().size()) {
-      throw new NotAppliedException(
-          Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
-    }
-    return KeyWatches.positionOf(result);
+    CompletableFuture<Outcome<WatchPosition>> position = path.position(keys, options);
+    var unused =
+        untilClosed(false, position, closing -> position.complete(ClusterPath.noPosition()));
+    position.complete(await(position, options, why -> ClusterPath.noPosition()));
+    return position.join().orElseThrow();
   }
 
   /** See {@link FlotillaClient#deletePrefix}. */
@@ -327,7 +257,7 @@ final class ClientRuntime implements AutoCloseable {
       throw new NotAppliedException(
           Outcome.Reason.INVALID, "a delete by prefix is many writes, so it takes no identity");
     }
-    RangeDelete deletes = new RangeDelete(router, walk);
+    RangeDelete deletes = new RangeDelete(path.keys(), path);
     Progress progress = Progress.start(keys);
     while (!progress.isOver()) {
       Progress before = progress;
@@ -416,10 +346,8 @@ final class ClientRuntime implements AutoCloseable {
   public void close() {
     leases.revokeAll();
     closed = true;
-    watches.close();
-    layout.ifPresent(MetaFollower::close);
-    connections.close();
+    path.close();
     pending.forEach(Pending::abandon);
-    close(network, timer, credentials);
+    stopThreads();
   }
 }

@@ -30,8 +30,10 @@ import java.util.stream.Stream;
  * the request may have taken effect. {@link #submit} never throws for that: it completes with an
  * {@link Outcome}. A condition that does not hold is an answer, not an error.
  *
- * <p>One client per process is enough. It is thread-safe, runs two threads, and sends concurrent
- * requests in batches.
+ * <p>With a {@linkplain FlotillaClientBuilder#token(String) token} it talks to balancers only, and
+ * has the rights of the token's user.
+ *
+ * <p>One client per process is enough. It is thread-safe, and sends concurrent requests in batches.
  */
 public final class FlotillaClient implements AutoCloseable {
   /** Limit of concurrent requests of one {@link #executeAll}. */
@@ -307,7 +309,9 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws NotAppliedException when a group did not answer in time
    */
   public ShardedWatch watch(String prefix) {
-    return watch(prefix, cluster.currentPosition(new CallOptions(options.timeoutNanos(), null)));
+    KeyInterval keys = KeyInterval.ofPrefix(Utf8.of(prefix));
+    return watch(
+        prefix, cluster.currentPosition(keys, new CallOptions(options.timeoutNanos(), null)));
   }
 
   /**

@@ -1,11 +1,14 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.exchange.Balancers;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.tls.CertificateFiles;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Settings for {@link FlotillaClient#connect}. */
@@ -17,6 +20,9 @@ public final class FlotillaClientBuilder {
   private Duration connectTimeout = Duration.ofSeconds(10);
   private @Nullable String clusterId;
   private @Nullable CertificateFiles files;
+  private @Nullable Path trusted;
+  private @Nullable Supplier<String> token;
+  private boolean throughBalancers;
 
   FlotillaClientBuilder(List<String> addresses) {
     if (addresses.isEmpty()) {
@@ -74,7 +80,8 @@ public final class FlotillaClientBuilder {
 
   /**
    * Connects with TLS, which a cluster with certificates requires. {@code flotilla cert create
-   * client/NAME} creates the files. The client reloads them when they change.
+   * client/NAME} creates the files. The client reloads them when they change. With a certificate
+   * for {@code user/NAME} it goes {@link #throughBalancers}.
    *
    * {@snippet :
    * Path tls = Path.of("tls");
@@ -91,6 +98,77 @@ public final class FlotillaClientBuilder {
   public FlotillaClientBuilder tls(Path authorities, Path certificate, Path key) {
     files =
         new CertificateFiles(authorities, certificate, key, authorities.resolveSibling("ca.crl"));
+    trusted = null;
+    return this;
+  }
+
+  /**
+   * Trusts these certificate authorities at {@code https://} addresses, instead of the system's. It
+   * is for a client with a {@link #token(String)} and no certificate, which goes {@link
+   * #throughBalancers}. The file is read once.
+   *
+   * {@snippet :
+   * FlotillaClient client =
+   *     FlotillaClient.builder("https://10.0.0.1:8080")
+   *         .tls(Path.of("ca.crt"))
+   *         .token(System.getenv("FLOTILLA_TOKEN"))
+   *         .connect();
+   * }
+   *
+   * @param authorities PEM file with the certificate authorities to trust
+   */
+  public FlotillaClientBuilder tls(Path authorities) {
+    files = null;
+    trusted = authorities;
+    return this;
+  }
+
+  /**
+   * Logs in with a user's token or a JSON Web Token. The client then goes {@link
+   * #throughBalancers}, and has that user's rights and limits.
+   *
+   * {@snippet :
+   * FlotillaClient client =
+   *     FlotillaClient.builder("http://127.0.0.1:8080").token(System.getenv("FLOTILLA_TOKEN")).connect();
+   * }
+   *
+   * @throws IllegalArgumentException when the text cannot be a token
+   */
+  public FlotillaClientBuilder token(String secret) {
+    String checked = Balancers.checkedToken(Objects.requireNonNull(secret, "the token is null"));
+    return token(() -> checked);
+  }
+
+  /**
+   * Like {@link #token(String)}, for a token that is replaced while the client runs.
+   *
+   * {@snippet :
+   * FlotillaClient client =
+   *     FlotillaClient.builder("http://127.0.0.1:8080").token(() -> System.getProperty("jwt")).connect();
+   * }
+   *
+   * @param current is asked before each HTTP request, by several threads, so it should keep the
+   *     token in memory
+   */
+  public FlotillaClientBuilder token(Supplier<String> current) {
+    token = Objects.requireNonNull(current, "the token is null");
+    return this;
+  }
+
+  /**
+   * Sends all requests to the balancers among the addresses, and none to a node. The client stays
+   * with one balancer until it fails; a write that is repeated at another takes effect once. A
+   * token or a user's certificate implies this.
+   *
+   * {@snippet :
+   * FlotillaClient client =
+   *     FlotillaClient.builder("http://10.0.0.1:8080", "http://10.0.0.2:8080")
+   *         .throughBalancers()
+   *         .connect();
+   * }
+   */
+  public FlotillaClientBuilder throughBalancers() {
+    throughBalancers = true;
     return this;
   }
 
@@ -101,13 +179,17 @@ public final class FlotillaClientBuilder {
    * FlotillaClient client = FlotillaClient.builder("127.0.0.1:7001").connect();
    * }
    *
-   * @throws IllegalArgumentException when an address is malformed
+   * @throws IllegalArgumentException when an address is malformed, or a balancer is needed and none
+   *     is named
    * @throws UncheckedIOException when a file of {@link #tls} is missing or wrong
-   * @throws NotAppliedException when no cluster is found, or one with another id
+   * @throws NotAppliedException when no cluster is found, or one with another id, or the token is
+   *     refused
    */
   public FlotillaClient connect() {
     return new FlotillaClient(
-        ClientRuntime.open(addresses, clusterId, connectTimeout, files),
+        new ClientRuntime(
+            new ConnectionSettings(
+                addresses, clusterId, connectTimeout, files, trusted, token, throughBalancers)),
         new CallOptions(nanos(timeout), null),
         true);
   }

@@ -1,13 +1,11 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +36,7 @@ public final class ShardedWatch implements AutoCloseable {
 
   private volatile boolean closed;
 
-  private record Reading(KeyWatch watch, PendingChanges buffer) {}
+  private record Reading(ClusterPath.OpenWatch watch, PendingChanges buffer) {}
 
   ShardedWatch(ClientRuntime cluster, KeyInterval keys, WatchPosition from) {
     this.cluster = cluster;
@@ -68,8 +66,8 @@ public final class ShardedWatch implements AutoCloseable {
    * @return empty when none was seen in time
    * @throws NotAppliedException with the reason {@code INVALID} when changes since {@link
    *     #position} are gone, or the position is of another cluster: start a new watch, then list
-   *     the keys. With {@code UNAVAILABLE} when the thread is interrupted, or the watch or the
-   *     client is closed
+   *     the keys. Also when the right to read them has ended. With {@code UNAVAILABLE} when the
+   *     thread is interrupted, or the watch or the client is closed
    */
   public List<Change> next(Duration timeout) {
     cluster.checkMayBlock();
@@ -87,7 +85,7 @@ public final class ShardedWatch implements AutoCloseable {
       if (taken.loss() != null || taken.ended()) {
         stop();
       } else {
-        now.watch.resume();
+        now.watch.resume().run();
       }
       if (!taken.changes().isEmpty()) {
         return taken.changes().stream().map(ShardedWatch::change).toList();
@@ -108,9 +106,8 @@ public final class ShardedWatch implements AutoCloseable {
     Reading now = reading;
     if (now == null) {
       PendingChanges buffer = new PendingChanges(position, System::nanoTime);
-      now = new Reading(cluster.watches.watch(keys, Optional.of(position), buffer), buffer);
+      now = new Reading(cluster.path.watch(keys, position, buffer), buffer);
       reading = now;
-      now.watch.start();
     }
     return now;
   }
@@ -158,7 +155,7 @@ public final class ShardedWatch implements AutoCloseable {
     Reading now = reading;
     reading = null;
     if (now != null) {
-      now.watch.close();
+      now.watch.close().run();
       now.buffer.ended();
     }
   }

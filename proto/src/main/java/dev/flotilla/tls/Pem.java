@@ -10,11 +10,14 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 
 /** Reads PEM files. An {@link IOException} names the file and what is wrong with it. */
 public final class Pem {
@@ -31,6 +34,25 @@ public final class Pem {
       throw new IOException(file + ": expected certificates in PEM: " + e.getMessage(), e);
     }
     throw new IOException(file + ": expected certificates in PEM, found none");
+  }
+
+  /** TLS for a client without a certificate, which trusts the authorities in the file. */
+  public static SSLContext trusting(Path file) throws IOException {
+    try {
+      KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
+      authorities.load(null, null);
+      for (X509Certificate one : certificates(file)) {
+        authorities.setCertificateEntry(Integer.toString(authorities.size()), one);
+      }
+      TrustManagerFactory trust =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(authorities);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IOException(file + ": " + e.getMessage(), e);
+    }
   }
 
   public static PrivateKey key(Path file) throws IOException {

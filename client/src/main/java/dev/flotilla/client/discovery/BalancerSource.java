@@ -63,7 +63,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
               new String(response.body(), StandardCharsets.UTF_8).contains("speaks https")
                   ? "it requires TLS; use https:// and a client certificate"
                   : "this is not a Flotilla balancer";
-          case 401 -> "it requires a login; connect with TLS and a client certificate";
+          case 401 -> "it requires a login; connect with a token, or with TLS and a certificate";
           case 403 -> "it denies access";
           case 421 -> "it does not answer to this host name";
           case 502, 503, 504 -> "it is not ready, or a proxy cannot reach it";

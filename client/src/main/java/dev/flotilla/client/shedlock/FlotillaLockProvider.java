@@ -29,6 +29,7 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
   private static final String PREFIX = "shedlock/";
 
   private final FlotillaClient client;
+  private final String prefix;
   private final InstantSource clock;
 
   public FlotillaLockProvider(FlotillaClient client) {
@@ -39,7 +40,19 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
    * @param clock used to compute the time left until {@code lockAtLeastUntil}
    */
   public FlotillaLockProvider(FlotillaClient client, InstantSource clock) {
+    this(client, PREFIX, clock);
+  }
+
+  /**
+   * @param prefix of the keys instead of {@code shedlock/}, for a user who may write only some keys
+   */
+  public FlotillaLockProvider(FlotillaClient client, String prefix) {
+    this(client, prefix, InstantSource.system());
+  }
+
+  private FlotillaLockProvider(FlotillaClient client, String prefix, InstantSource clock) {
     this.client = client;
+    this.prefix = prefix;
     this.clock = clock;
   }
 
@@ -51,7 +64,7 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
    */
   @Override
   public Optional<SimpleLock> lock(LockConfiguration wanted) {
-    Request.Put put = Request.put(PREFIX + wanted.getName(), "").ttl(wanted.getLockAtMostFor());
+    Request.Put put = Request.put(prefix + wanted.getName(), "").ttl(wanted.getLockAtMostFor());
     return execute(put.ifAbsent()).map(written -> new Held(wanted, written.revision()));
   }
 
@@ -75,7 +88,7 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
 
     Held(LockConfiguration configuration, long revision) {
       super(configuration);
-      this.key = PREFIX + configuration.getName();
+      this.key = prefix + configuration.getName();
       this.revision = revision;
     }
 

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 class BalancerSourceTest {
   @Test
   void aRefusalIsNotMistakenForAnotherProgram() throws IOException {
-    expect(401, "it requires a login; connect with TLS and a client certificate (HTTP 401)");
+    expect(
+        401, "it requires a login; connect with a token, or with TLS and a certificate (HTTP 401)");
     expect(403, "it denies access (HTTP 403)");
     expect(404, "this is not a Flotilla balancer (HTTP 404)");
   }

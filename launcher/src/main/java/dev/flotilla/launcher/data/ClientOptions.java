@@ -3,6 +3,7 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.client.Outcome;
 import dev.flotilla.client.discovery.BalancerSource;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -52,18 +53,17 @@ public final class ClientOptions {
   }
 
   /**
-   * Discovers the nodes through the balancer and connects to them.
+   * Connects through the balancer with a token or a user's certificate. Otherwise the balancer only
+   * tells where the nodes are.
    *
    * @throws CommandFailure when there is no cluster
    */
-  FlotillaClient connect(Terminal terminal) {
-    warnOfUnusedToken(terminal);
+  FlotillaClient connect() {
     Balancer to = balancer();
     Optional<CertificateFiles> files = tls.files(to.certificates());
-    if (files.isEmpty() && needsLogIn(to)) {
-      throw CommandFailure.failed(
-          "The cluster requires a login. This command talks to the nodes, which take no token.",
-          "It needs a cluster with TLS, and --ca and --cert.");
+    String secret = token.token();
+    if (secret == null && files.isEmpty() && needsLogIn(to)) {
+      throw CommandFailure.failed("The cluster requires a login.", HttpApi.LOG_IN);
     }
     FlotillaClientBuilder builder = FlotillaClient.builder(to.url().toString());
     try {
@@ -72,14 +72,22 @@ public final class ClientOptions {
       throw CommandFailure.usage("--timeout is at most 10m for this command.", "");
     }
     files.ifPresent(own -> builder.tls(own.authorities(), own.certificate(), own.key()));
+    if (secret != null) {
+      builder.token(secret);
+    }
+    if (files.isEmpty() && "https".equals(to.url().getScheme())) {
+      tls.authorities().ifPresent(builder::tls);
+    }
     try {
       return builder.connect();
     } catch (NotAppliedException e) {
       throw CommandFailure.failed(
           String.valueOf(e.getMessage()),
-          "https".equals(to.url().getScheme()) && files.isEmpty()
-              ? "This command talks to the nodes, which take no token. It needs --ca and --cert."
-              : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
+          e.reason() == Outcome.Reason.INVALID
+              ? HttpApi.LOG_IN
+              : "https".equals(to.url().getScheme()) && files.isEmpty()
+                  ? "To trust another authority: --ca FILE"
+                  : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
     }
   }
@@ -100,12 +108,6 @@ public final class ClientOptions {
 
   @Nullable String token() {
     return token.token();
-  }
-
-  private void warnOfUnusedToken(Terminal terminal) {
-    if (token.token() != null) {
-      terminal.problem("warning: this command does not use your token");
-    }
   }
 
   public ClusterOption cluster() {

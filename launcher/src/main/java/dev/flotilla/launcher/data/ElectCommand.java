@@ -62,7 +62,7 @@ public final class ElectCommand implements Callable<Integer> {
           "VALUE is missing before --.",
           "As in: flotilla elect %s 10.0.0.7:9000 -- %s".formatted(name, value));
     }
-    try (FlotillaClient client = options.connect(terminal)) {
+    try (FlotillaClient client = options.connect()) {
       if (value == null) {
         return show(client.keyspace().leader(name));
       }

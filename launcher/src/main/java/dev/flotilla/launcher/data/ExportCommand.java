@@ -49,7 +49,7 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (FlotillaClient client = options.connect(terminal)) {
+    try (FlotillaClient client = options.connect()) {
       ExportMarks.Writer out =
           new ExportMarks.Writer(new BufferedOutputStream(terminal.out(), 64 << 10));
       Iterable<StoredKey> keys = client.scan(Request.scan(prefix).withValues())::iterator;

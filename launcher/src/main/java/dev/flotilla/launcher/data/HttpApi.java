@@ -36,8 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
  * the outcome and decides whether that is safe.
  *
  * <p>Commands for single keys, scans and batches use it instead of {@link
- * dev.flotilla.client.FlotillaClient}, which talks to the nodes. Only the balancer accepts tokens,
- * checks roles and audits these requests, and a user may be unable to reach the nodes.
+ * dev.flotilla.client.FlotillaClient}, which takes longer to start.
  *
  * <p>It uses {@link HttpURLConnection}, because most commands send one request: {@link
  * java.net.http.HttpClient} takes longer to start than all the rest of such a command.

@@ -69,7 +69,7 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private int readFile() throws IOException {
-    try (FlotillaClient client = options.connect(terminal)) {
+    try (FlotillaClient client = options.connect()) {
       FileImport.Counts keys =
           new FileImport(client::executeAll, ifAbsent)
               .read(file, ValueInput::standardInput, partial);

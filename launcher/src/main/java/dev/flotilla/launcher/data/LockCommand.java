@@ -58,7 +58,7 @@ public final class LockCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (FlotillaClient client = options.connect(terminal)) {
+    try (FlotillaClient client = options.connect()) {
       Keyspace keyspace = client.keyspace();
       OptionalInt exit =
           new GuardedCommand(command)

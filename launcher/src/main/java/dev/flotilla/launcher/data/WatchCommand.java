@@ -68,7 +68,7 @@ public final class WatchCommand implements Callable<Integer> {
       throw CommandFailure.usage(
           "Sharded keys have no common revision to start from.", "Leave out --from.");
     }
-    try (FlotillaClient client = options.connect(terminal)) {
+    try (FlotillaClient client = options.connect()) {
       Function<Duration, List<Change>> next = open(client);
       for (long printed = 0; count == 0 || printed < count; ) {
         List<Change> changes = next.apply(POLL_TIMEOUT);

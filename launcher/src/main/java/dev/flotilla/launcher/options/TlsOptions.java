@@ -9,12 +9,8 @@ import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -58,6 +54,17 @@ public final class TlsOptions {
             own,
             own.resolveSibling(name + ".key"),
             authorities.resolveSibling("ca.crl")));
+  }
+
+  /**
+   * The authorities of {@code --ca}, if it is given.
+   *
+   * @throws CommandFailure when the file is missing or wrong
+   */
+  public Optional<Path> authorities() {
+    Optional<Path> authorities = Optional.ofNullable(given(file));
+    authorities.ifPresent(TlsOptions::trusting);
+    return authorities;
   }
 
   private static @Nullable Path given(@Nullable Path path) {
@@ -112,18 +119,8 @@ public final class TlsOptions {
 
   private static SSLContext trusting(Path file) {
     try {
-      KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
-      authorities.load(null, null);
-      for (Certificate one : Pem.certificates(file)) {
-        authorities.setCertificateEntry(Integer.toString(authorities.size()), one);
-      }
-      TrustManagerFactory trust =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(authorities);
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
-      return context;
-    } catch (IOException | GeneralSecurityException e) {
+      return Pem.trusting(file);
+    } catch (IOException e) {
       throw unusable(file, e.toString());
     }
   }

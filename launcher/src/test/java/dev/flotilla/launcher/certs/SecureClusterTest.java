@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
-import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
@@ -540,23 +539,25 @@ class SecureClusterTest {
     String balancer = config.balancer().advertise().toString();
     CertificateFiles expired = issue(Role.CLIENT, "expired", Duration.ofMinutes(-30));
     CertificateFiles user = issue(Role.USER, "ann", YEAR);
-    // A refused client tries until its time is up, so all three try at once.
+    // A refused client tries until its time is up, so both try at once.
     Future<String> withNone =
         refusal(FlotillaClient.builder(node, "http://" + balancer, "https://" + balancer));
     Future<String> withExpired = refusal(withTls(expired, node));
-    Future<String> withUsers = refusal(withTls(user, node));
     assertThat(withNone.get())
         .contains(
             node + ": it requires TLS",
             "http://" + balancer + ": it requires TLS",
             "https://" + balancer + ": its certificate is not trusted");
     assertThat(withExpired.get()).contains("refuses this client's certificate");
-    assertThat(withUsers.get()).contains("the certificate is of", "user/ann");
+    assertThat(catchThrowable(withTls(user, node)::connect)).hasMessageContaining("only balancers");
     try (FlotillaClient java = withTls(user, "https://" + balancer).connect()) {
-      assertThat(catchThrowable(() -> java.withTimeout(Duration.ofSeconds(3)).put("java", "x")))
-          .isInstanceOf(NotAppliedException.class)
-          .hasMessageContainingAll("the certificate is of", "user/ann");
+      java.withTimeout(Duration.ofMinutes(1)).put("of-ann", "x");
+      assertThat(client.read("of-ann").body()).isEqualTo("x".getBytes(UTF_8));
     }
+    // Until access is enabled, a token does not replace a certificate.
+    FlotillaClientBuilder withToken = FlotillaClient.builder("https://" + balancer).token("t");
+    assertThat(catchThrowable(withToken.tls(user.authorities())::connect))
+        .hasMessageContaining("show a client certificate");
   }
 
   private static CertificateFiles issue(Role role, String name, Duration lifetime)

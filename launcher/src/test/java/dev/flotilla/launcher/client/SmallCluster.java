@@ -24,6 +24,7 @@ public final class SmallCluster implements AutoCloseable {
   /** The same for the group jobs, where there is one. */
   public final String jobs;
 
+  final ClusterConfig config;
   private final JvmCluster cluster;
 
   public SmallCluster(Path directory) throws IOException {
@@ -41,7 +42,7 @@ public final class SmallCluster implements AutoCloseable {
     etcd = "http://127.0.0.1:" + (base + 2);
     jobs = "http://127.0.0.1:" + (base + 3);
     String namespace = ", namespaces: [{group: jobs, etcd: \"127.0.0.1:" + (base + 3) + "\"}]";
-    ClusterConfig config =
+    config =
         ClusterYaml.parse(
             "flotilla.yaml",
             """

@@ -120,17 +120,15 @@ class ClientOptionsTest {
   }
 
   @Test
-  void commandsThatTalkToNodesSayAtOnceThatATokenIsNotEnough(@TempDir Path folder)
-      throws Exception {
+  void commandsOfTheJavaClientSayAtOnceThatTheyNeedAToken(@TempDir Path folder) throws Exception {
     String token = Files.writeString(folder.resolve("token"), "secret").toString();
     for (String command : List.of("lock", "elect", "watch", "export", "import")) {
       try (FakeBalancer balancer = new FakeBalancer()) {
         balancer.answerNext("GET", 401, "{}");
         CommandRun refused = new CommandRun();
         // The file's path also serves as the name, the prefix and the file to import.
-        assertThat(refused.run(command, token, "-c", balancer.url(), "--token-file", token))
-            .isEqualTo(ExitCode.FAILED);
-        assertThat(refused.err()).contains("does not use your token", "--ca and --cert");
+        assertThat(refused.run(command, token, "-c", balancer.url())).isEqualTo(ExitCode.FAILED);
+        assertThat(refused.err()).contains("requires a login", HttpApi.LOG_IN);
         assertThat(balancer.requests).containsExactly("GET /v1/layout");
       }
     }

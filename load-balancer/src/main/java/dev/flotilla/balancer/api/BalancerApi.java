@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.exchange.ExchangeApi;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import java.util.ArrayList;
@@ -18,6 +19,9 @@ public final class BalancerApi {
     routes.add(new BatchApi(calls).route());
     routes.add(new WatchApi(calls, feeds).route());
     routes.add(new LayoutApi(calls.service).route());
+    routes.add(
+        new ExchangeApi(calls.service, feeds.service(), ListApi.lists(calls.service), feeds)
+            .route());
     return routes;
   }
 }

@@ -27,6 +27,14 @@ final class LeaseRights {
   private LeaseRights() {}
 
   static CompletableFuture<?> check(EtcdStore store, EtcdCall call, Command command) {
+    return check(store, call, command, command.hasRevokeLease());
+  }
+
+  /**
+   * @param mustOwn whether a lease of another user is refused, whatever its keys
+   */
+  static CompletableFuture<?> check(
+      EtcdStore store, EtcdCall call, Command command, boolean mustOwn) {
     CompletableFuture<?> checked = CompletableFuture.completedFuture(true);
     if (mayUseAll(call)) {
       return checked;
@@ -39,9 +47,7 @@ final class LeaseRights {
       return CompletableFuture.failedFuture(EtcdErrors.requestTooLarge());
     }
     for (long lease : leases) {
-      checked =
-          checked.thenCompose(
-              _ -> checkKeys(store, call, lease, command.hasRevokeLease(), ByteString.EMPTY));
+      checked = checked.thenCompose(_ -> checkKeys(store, call, lease, mustOwn, ByteString.EMPTY));
     }
     return checked;
   }

@@ -242,7 +242,7 @@ public final class Permit implements AutoCloseable {
     Permissions granted = permissions();
     if (!operation.isPermitted(granted)) {
       audit().denied(caller, operation.name(), operation.keys());
-      return Gate.refused(FailureCode.FORBIDDEN, "permission denied");
+      return Gate.refused(FailureCode.FORBIDDEN, operation.denial(granted, caller));
     }
     int perSecond = granted.operationsPerSecond();
     if (rateLimited && perSecond > 0 && !caller.usage.rate.tryTake(perSecond, System.nanoTime())) {

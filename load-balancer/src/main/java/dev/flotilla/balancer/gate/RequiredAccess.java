@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.MvccRequest;
@@ -28,6 +29,7 @@ import java.util.Locale;
  * @param name as in {@code put}, {@code txn} or {@code grant_lease}
  */
 record RequiredAccess(String name, Level level, List<Use> uses) {
+  private static final int MAX_NAMED_BYTES = 100;
 
   /** Keys that an operation reads, writes or both. */
   record Use(KeyInterval keys, boolean reads, boolean writes) {}
@@ -40,6 +42,31 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
       }
     }
     return granted.includes(level);
+  }
+
+  /** Why it is not permitted. It names only keys that the caller has sent. */
+  String denial(Permissions granted, Caller caller) {
+    Principal principal = caller.principal();
+    String who = principal == null ? "the caller" : principal.user();
+    for (Use use : uses) {
+      boolean unwritable = use.writes && !granted.mayWrite(use.keys);
+      if (unwritable || (use.reads && !granted.mayRead(use.keys))) {
+        return "permission denied: %s outside the prefixes that %s may %s"
+            .formatted(subject(use.keys), who, unwritable ? "write" : "read");
+      }
+    }
+    return "permission denied: this needs the level " + name(level);
+  }
+
+  private static String subject(KeyInterval keys) {
+    ByteString start = keys.start();
+    String text =
+        start
+                .substring(0, Math.min(start.size(), MAX_NAMED_BYTES))
+                .toStringUtf8()
+                .replaceAll("\\p{Cc}", "")
+            + (start.size() > MAX_NAMED_BYTES ? "..." : "");
+    return keys.isOneKey() ? "the key '" + text + "' is" : "the keys from '" + text + "' on reach";
   }
 
   /** The start key of each comparison and operation. */

@@ -44,6 +44,11 @@ public final class KeyFeeds implements AutoCloseable {
             _ -> loop.execute(() -> feeds.keySet().retainAll(layouts.layout().kvGroups())));
   }
 
+  /** The groups whose histories the feeds read. */
+  public MvccService service() {
+    return service;
+  }
+
   /** See {@link KeyWatches#watch}. */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {

@@ -414,6 +414,27 @@ paths:
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "429": {$ref: "#/components/responses/Overloaded"}
         default: {$ref: "#/components/responses/Internal"}
+  /v1/exchange:
+    post:
+      summary: Carries out the calls of a Java client that goes through balancers
+      operationId: exchangeCalls
+      tags: [Keys]
+      description: |
+        The body is one `flotilla.exchange.v1.ExchangeHeader` and 1 to 128 `Call` messages in protobuf, each after its
+        length. Each call needs the rights that it would need alone.
+      requestBody:
+        required: true
+        content: {application/x-protobuf: {schema: {type: string, format: binary}}}
+      responses:
+        "200":
+          description: An `Answer` for each call, in the order in which they end.
+          content: {application/x-protobuf: {schema: {type: string, format: binary}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "409": {description: The header names another cluster., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        default: {$ref: "#/components/responses/Internal"}
   /v1/layout:
     get:
       summary: What a Java client learns before its first request

@@ -44,6 +44,7 @@ final class AccessTableTest {
       DELETE /v1/kv          log-in no     yes    yes    no       no       yes
       GET /v1/kv:watch       log-in yes    no     yes    no       no       yes
       POST /v1/kv:batch      log-in yes    yes    yes    yes      yes      yes
+      POST /v1/exchange      log-in yes    yes    yes    yes      yes      yes
       POST /api/write        log-in no     no     no     no       no       yes
       GET /v1/layout         log-in yes    yes    yes    yes      yes      yes
       GET /metrics           log-in no     no     no     yes      yes      yes

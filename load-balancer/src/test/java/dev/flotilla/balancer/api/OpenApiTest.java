@@ -70,6 +70,7 @@ final class OpenApiTest {
     keys();
     lists();
     batches();
+    exchanges();
     operations();
     assertThat(happened).isEqualTo(statuses());
   }
@@ -141,6 +142,17 @@ final class OpenApiTest {
     batch("{}", "text/plain");
     batch(" ".repeat((8 << 20) + 1), WebResponse.JSON);
     overloaded("/v1/kv:batch");
+  }
+
+  private void exchanges() {
+    // An empty header and an empty call; then a header with the cluster id "x".
+    for (String body : List.of("\0\0", "\3\n\1x\0", "", " ".repeat((5 << 20) + 1))) {
+      note(
+          "post /v1/exchange",
+          API.call("POST", "/v1/exchange", body, "Content-Type", "application/x-protobuf"));
+    }
+    note("post /v1/exchange", post("/v1/exchange", "{}"));
+    overloaded("/v1/exchange");
   }
 
   private void operations() {

@@ -1,0 +1,127 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.exchange.BalancerService;
+import dev.flotilla.client.exchange.Balancers;
+import dev.flotilla.client.exchange.RemoteWatch;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.tls.Credentials;
+import dev.flotilla.tls.Pem;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** Sends each request to a balancer, which checks the caller's rights and limits. */
+record BalancerPath(Balancers balancers, BalancerService service) implements ClusterPath {
+
+  /**
+   * @throws IllegalArgumentException when no address is a balancer's
+   * @throws NotAppliedException when no balancer of the cluster admits the client
+   */
+  static BalancerPath open(
+      ConnectionSettings settings,
+      @Nullable Credentials credentials,
+      TaskLoop loop,
+      RouterEvents events)
+      throws ExecutionException, InterruptedException {
+    SSLContext tls =
+        credentials == null ? trusting(settings.authorities()) : credentials.sslContext();
+    Balancers balancers =
+        new Balancers(settings.addresses(), tls, settings.token(), loop.environment().random());
+    BalancerPath path = new BalancerPath(balancers, new BalancerService(balancers, loop, events));
+    try {
+      path.logIn(settings);
+      return path;
+    } catch (ExecutionException | InterruptedException | RuntimeException e) {
+      path.close();
+      throw e;
+    }
+  }
+
+  private static @Nullable SSLContext trusting(@Nullable Path authorities) {
+    try {
+      return authorities == null ? null : Pem.trusting(authorities);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void logIn(ConnectionSettings settings) throws ExecutionException, InterruptedException {
+    KvAnswer.Failed failed =
+        service.describe(new CallOptions(settings.timeout().toNanos(), null)).get().orElse(null);
+    if (failed != null) {
+      throw new NotAppliedException(
+          Outcome.Reason.of(failed.code()),
+          failed.code().retryable()
+              ? "no cluster was found within %d ms. %s"
+                  .formatted(settings.timeout().toMillis(), failed.message())
+              : failed.message());
+    }
+    String found = service.layout().clusterId();
+    if (settings.clusterId() != null && !settings.clusterId().equals(found)) {
+      throw new NotAppliedException(
+          Outcome.Reason.UNAVAILABLE,
+          "the balancer belongs to cluster '%s', not to '%s'"
+              .formatted(found, settings.clusterId()));
+    }
+  }
+
+  @Override
+  public KvService keys() {
+    return service;
+  }
+
+  @Override
+  public MvccService keyspaces() {
+    return service;
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options) {
+    return service.execute(get, options);
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options) {
+    return service.execute(scan, options);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> learnGroups(CallOptions options) {
+    return service.describe(options).thenApply(Optional::isEmpty);
+  }
+
+  @Override
+  public CompletableFuture<Outcome<WatchPosition>> position(
+      KeyInterval range, CallOptions options) {
+    return service.position(
+        range,
+        options,
+        Outcome.Applied::new,
+        failed -> new Outcome.NotApplied<>(Outcome.Reason.of(failed.code()), failed.message()));
+  }
+
+  @Override
+  public OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener) {
+    RemoteWatch watch = service.watch(range, from, listener);
+    return new OpenWatch(watch::resume, watch::close);
+  }
+
+  @Override
+  public void close() {
+    balancers.close();
+  }
+}

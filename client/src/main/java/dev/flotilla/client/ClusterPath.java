@@ -1,0 +1,44 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KeyPages;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.range.KeyInterval;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * How requests reach the cluster: directly, or through balancers. Thread-safe and never blocks.
+ * Futures always complete normally.
+ */
+interface ClusterPath extends KeyPages, AutoCloseable {
+  /** The controls of a watch that has started. */
+  record OpenWatch(Runnable resume, Runnable close) {}
+
+  KvService keys();
+
+  MvccService keyspaces();
+
+  /** Reads a value of any size. */
+  CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options);
+
+  /** Completes with whether the groups of {@link #keys} are the current ones. */
+  CompletableFuture<Boolean> learnGroups(CallOptions options);
+
+  /** The position of a watch that begins now. Completing the future ends the search. */
+  CompletableFuture<Outcome<WatchPosition>> position(KeyInterval range, CallOptions options);
+
+  static Outcome<WatchPosition> noPosition() {
+    return new Outcome.NotApplied<>(
+        Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
+  }
+
+  OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener);
+
+  @Override
+  void close();
+}

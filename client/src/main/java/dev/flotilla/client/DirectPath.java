@@ -1,0 +1,164 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.connection.GrpcConnections;
+import dev.flotilla.client.connection.NodeClient;
+import dev.flotilla.client.discovery.Discovery;
+import dev.flotilla.client.discovery.LayoutSources;
+import dev.flotilla.client.discovery.Rediscovery;
+import dev.flotilla.client.history.DirectFeeds;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.history.KeyWatches;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.meta.MetaFollower;
+import dev.flotilla.client.meta.MetaLayout;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.EpochRound;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.ValueReader;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.net.Network;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.tls.Credentials;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Sends each request to the node that leads its group. */
+final class DirectPath implements ClusterPath {
+  /** For the requests of open watches, which repeat them for as long as it takes. */
+  private static final CallOptions WATCH_CALL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
+
+  private final GrpcConnections connections;
+  private final Router router;
+  private final MergingScan walk;
+  private final ValueReader values;
+  private final KeyWatches watches;
+  private final Optional<MetaFollower> follower;
+
+  private DirectPath(
+      Layout layout,
+      Supplier<LayoutSources> sources,
+      Network network,
+      TaskLoop loop,
+      RouterEvents events) {
+    RouterEnvironment environment = loop.environment();
+    this.connections =
+        new GrpcConnections(Map.of(), NodeClient.Options.of(layout.clusterId()), network);
+    this.router =
+        new Router(
+            layout,
+            connections,
+            environment,
+            RouterOptions.defaults().withDefaultTimeout(FlotillaClientBuilder.MAX_TIMEOUT),
+            events);
+    this.walk = new MergingScan(router, System::nanoTime, environment.timer());
+    this.values = new ValueReader(router, System::nanoTime);
+    this.watches =
+        new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
+    Rediscovery.attach(
+        router, () -> discoverAgain(sources.get(), environment), environment.timer());
+    router.warmUp();
+    this.follower = MetaLayout.follow(router, environment);
+  }
+
+  /**
+   * @throws IllegalArgumentException when an address is malformed
+   * @throws ExecutionException when no cluster is found
+   */
+  static DirectPath open(
+      ConnectionSettings settings,
+      @Nullable Credentials credentials,
+      Network network,
+      TaskLoop loop,
+      RouterEvents events)
+      throws ExecutionException, InterruptedException {
+    List<String> addresses = settings.addresses();
+    Supplier<LayoutSources> sources = () -> new LayoutSources(addresses, network, credentials);
+    try (LayoutSources first = sources.get()) {
+      Layout layout =
+          Discovery.find(first.all(), settings.clusterId(), settings.timeout(), loop.environment())
+              .get();
+      return new DirectPath(layout, sources, network, loop, events);
+    }
+  }
+
+  /** With sources of its own, so that no HTTP client and its threads stay in between. */
+  private CompletableFuture<Layout> discoverAgain(
+      LayoutSources sources, RouterEnvironment environment) {
+    return Discovery.askOnce(sources.all(), router.layout().clusterId(), environment)
+        .whenComplete((layout, failure) -> sources.close());
+  }
+
+  @Override
+  public KvService keys() {
+    return router;
+  }
+
+  @Override
+  public MvccService keyspaces() {
+    return router;
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options) {
+    return values.read(get, options, ValueReader.MemoryQuota.UNLIMITED);
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options) {
+    return walk.page(scan, options);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> learnGroups(CallOptions options) {
+    return CompletableFuture.completedFuture(true); // the router follows them
+  }
+
+  @Override
+  public CompletableFuture<Outcome<WatchPosition>> position(
+      KeyInterval range, CallOptions options) {
+    EpochRound<MvccAnswer> round = watches.askAllGroups(options, /* patient= */ false);
+    CompletableFuture<Outcome<WatchPosition>> position =
+        round.result().thenApply(DirectPath::position);
+    var unused = position.thenRun(round::stop);
+    return position;
+  }
+
+  private static Outcome<WatchPosition> position(EpochRound.Result<MvccAnswer> result) {
+    if (result.failure() instanceof KvAnswer.Failed failed) {
+      return new Outcome.NotApplied<>(Outcome.Reason.UNAVAILABLE, failed.message());
+    }
+    return result.answers().size() < result.layout().kvGroups().size()
+        ? ClusterPath.noPosition()
+        : new Outcome.Applied<>(KeyWatches.positionOf(result));
+  }
+
+  @Override
+  public OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener) {
+    KeyWatch watch = watches.watch(range, Optional.of(from), listener);
+    watch.start();
+    return new OpenWatch(watch::resume, watch::close);
+  }
+
+  @Override
+  public void close() {
+    watches.close();
+    follower.ifPresent(MetaFollower::close);
+    connections.close();
+  }
+}

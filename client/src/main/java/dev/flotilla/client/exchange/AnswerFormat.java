@@ -1,0 +1,188 @@
+package dev.flotilla.client.exchange;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.Failure;
+import dev.flotilla.proto.exchange.v1.KeyList;
+import dev.flotilla.proto.exchange.v1.KeyResult;
+import dev.flotilla.proto.exchange.v1.KeyResult.Kind;
+import dev.flotilla.proto.kv.v1.KeyInfo;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The answers of an exchange. The balancer writes them and the client reads them. */
+public final class AnswerFormat {
+  /** Far above any answer. Guards against endless output from a wrong server. */
+  private static final int MAX_ANSWER_BYTES = 256 << 20;
+
+  private AnswerFormat() {}
+
+  /** A call that had no effect. */
+  public static Answer.Builder refusal(FailureCode code, String message) {
+    return failure(code, false, message);
+  }
+
+  static Answer.Builder failure(FailureCode code, boolean unknown, String message) {
+    return Answer.newBuilder()
+        .setFailure(
+            Failure.newBuilder().setCode(code.name()).setUnknown(unknown).setMessage(message));
+  }
+
+  public static Answer.Builder ofKeys(KvAnswer answer) {
+    Answer.Builder out = Answer.newBuilder();
+    Answer.Builder written =
+        switch (answer) {
+          case KvAnswer.Written done ->
+              out.setKey(result(Kind.KIND_WRITTEN, done.revision()).setExisted(done.existed()));
+          case KvAnswer.Returned done ->
+              out.setKey(result(Kind.KIND_RETURNED, done.revision()).setValue(done.value()));
+          case KvAnswer.Added done ->
+              out.setKey(
+                  result(Kind.KIND_ADDED, done.revision())
+                      .setExisted(done.existed())
+                      .setNumber(done.sum()));
+          case KvAnswer.OutOfBounds left ->
+              out.setKey(result(Kind.KIND_OUT_OF_BOUNDS, left.revision()).setNumber(left.value()));
+          case KvAnswer.ConditionFailed left ->
+              out.setKey(result(Kind.KIND_CONDITION_FAILED, left.revision()));
+          case KvAnswer.Found found ->
+              out.setKey(
+                  result(Kind.KIND_FOUND, found.revision())
+                      .setValue(found.value())
+                      .setExpiresAtMillis(found.expiresAtMillis())
+                      .setClockMillis(found.clockMillis()));
+          case KvAnswer.Absent absent -> out.setKey(result(Kind.KIND_ABSENT, 0));
+          case KvAnswer.Keys page -> out.setKeys(list(page));
+          case KvAnswer.Failed failed ->
+              failure(failed.code(), failed.outcome().isUnknown(), failed.message());
+        };
+    return written.setGroup(answer.group()).setTerm(answer.term());
+  }
+
+  private static KeyResult.Builder result(Kind kind, long revision) {
+    return KeyResult.newBuilder().setKind(kind).setRevision(revision);
+  }
+
+  private static KeyList.Builder list(KvAnswer.Keys page) {
+    KeyList.Builder list = KeyList.newBuilder();
+    for (KvAnswer.Key key : page.keys()) {
+      KeyInfo.Builder info =
+          KeyInfo.newBuilder()
+              .setKey(key.name())
+              .setRevision(key.revision())
+              .setSizeBytes(key.sizeBytes())
+              .setExpiresAtMillis(key.expiresAtMillis());
+      ByteString value = key.value();
+      list.addKeys(value == null ? info : info.setValue(value));
+    }
+    ByteString next = page.next();
+    return next == null ? list : list.setNext(next);
+  }
+
+  public static Answer.Builder ofKeyspace(MvccAnswer answer) {
+    Answer.Builder out = Answer.newBuilder().setGroup(answer.group()).setTerm(answer.term());
+    return switch (answer) {
+      case MvccAnswer.Executed done -> out.setIndex(done.index()).setExecuted(done.result());
+      case MvccAnswer.Read read -> out.setIndex(read.index()).setRead(read.result());
+      case KvAnswer.Failed failed -> ofKeys(failed);
+    };
+  }
+
+  static KvAnswer toKeys(Answer answer, boolean command) {
+    int group = answer.getGroup();
+    long term = answer.getTerm();
+    if (answer.hasKeys()) {
+      KeyList list = answer.getKeys();
+      return new KvAnswer.Keys(
+          group,
+          term,
+          list.getKeysList().stream().map(AnswerFormat::key).toList(),
+          list.hasNext() ? list.getNext() : null);
+    }
+    KeyResult key = answer.getKey();
+    long revision = key.getRevision();
+    return switch (key.getKind()) {
+      case KIND_WRITTEN -> new KvAnswer.Written(group, term, revision, key.getExisted());
+      case KIND_RETURNED -> new KvAnswer.Returned(group, term, revision, key.getValue());
+      case KIND_ADDED ->
+          new KvAnswer.Added(group, term, revision, key.getExisted(), key.getNumber());
+      case KIND_OUT_OF_BOUNDS -> new KvAnswer.OutOfBounds(group, term, revision, key.getNumber());
+      case KIND_CONDITION_FAILED -> new KvAnswer.ConditionFailed(group, term, revision);
+      case KIND_FOUND ->
+          new KvAnswer.Found(
+              group,
+              term,
+              revision,
+              key.getValue(),
+              key.getValue().size(),
+              key.getExpiresAtMillis(),
+              key.getClockMillis());
+      case KIND_ABSENT -> new KvAnswer.Absent(group, term);
+      case KIND_UNSPECIFIED, UNRECOGNIZED -> toFailure(answer, command);
+    };
+  }
+
+  private static KvAnswer.Key key(KeyInfo key) {
+    return new KvAnswer.Key(
+        key.getKey(),
+        key.getRevision(),
+        key.getSizeBytes(),
+        key.getExpiresAtMillis(),
+        key.hasValue() ? key.getValue() : null);
+  }
+
+  static MvccAnswer toKeyspace(Answer answer, boolean command) {
+    int group = answer.getGroup();
+    long term = answer.getTerm();
+    return switch (answer.getResultCase()) {
+      case EXECUTED ->
+          new MvccAnswer.Executed(group, term, answer.getIndex(), answer.getExecuted());
+      case READ -> new MvccAnswer.Read(group, term, answer.getIndex(), answer.getRead());
+      default -> toFailure(answer, command);
+    };
+  }
+
+  /** The failure in an answer. Any other answer is one that does not fit its call. */
+  static KvAnswer.Failed toFailure(Answer answer, boolean command) {
+    Failure failure = answer.getFailure();
+    return KvAnswer.Failed.unanswered(
+        answer.getGroup(),
+        answer.getTerm(),
+        code(failure),
+        answer.hasFailure() ? failure.getUnknown() : command,
+        answer.hasFailure() ? failure.getMessage() : "the balancer's answer could not be read");
+  }
+
+  static FailureCode code(Failure failure) {
+    return Stream.of(FailureCode.values())
+        .filter(code -> code.name().equals(failure.getCode()))
+        .findAny()
+        .orElse(FailureCode.INTERNAL);
+  }
+
+  /**
+   * Reads the next answer; null at the end. Unlike protobuf's own method, it never takes a part of
+   * a message for all of it.
+   */
+  static @Nullable Answer read(InputStream in) throws IOException {
+    int first = in.read();
+    if (first < 0) {
+      return null;
+    }
+    int size = CodedInputStream.readRawVarint32(first, in);
+    if (size < 0 || size > MAX_ANSWER_BYTES) {
+      throw new IOException("an answer is too large");
+    }
+    byte[] bytes = in.readNBytes(size);
+    if (bytes.length < size) {
+      throw new IOException("an answer was cut off");
+    }
+    return Answer.parseFrom(bytes);
+  }
+}

@@ -1,0 +1,180 @@
+package dev.flotilla.client.exchange;
+
+import dev.flotilla.client.history.HistoryReader;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupAnswer;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.KvRequest.Op;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.exchange.v1.Describe;
+import dev.flotilla.proto.exchange.v1.ExchangeHeader;
+import dev.flotilla.proto.exchange.v1.WatchKeys;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.slot.Slots;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The database behind balancers. A read returns its whole value, and a scan the keys of all groups.
+ * {@link #describe} must succeed before anything else is called. Thread-safe.
+ */
+public final class BalancerService implements KvService, MvccService {
+  // Queues beside those of the groups, whose ids are positive.
+  private static final int ALL_GROUPS = 0;
+  private static final int LONG_POLLS = -1;
+  private static final int DESCRIPTIONS = -2;
+
+  private final Balancers balancers;
+  private final TaskLoop loop;
+  private final RouterEvents events;
+  private final AtomicReference<ExchangeHeader> header =
+      new AtomicReference<>(ExchangeHeader.getDefaultInstance());
+
+  /** Used on the loop only. */
+  private final Map<Integer, CallQueue> queues = new HashMap<>();
+
+  /** It only chooses a call's queue and names the groups, so it may be old. */
+  private volatile @Nullable Layout layout;
+
+  public BalancerService(Balancers balancers, TaskLoop loop, RouterEvents events) {
+    this.balancers = balancers;
+    this.loop = loop;
+    this.events = events;
+  }
+
+  /** Learns the layout and the user. Completes with the failure, if there is one. */
+  public CompletableFuture<Optional<KvAnswer.Failed>> describe(CallOptions options) {
+    Call.Builder describe = Call.newBuilder().setDescribe(Describe.getDefaultInstance());
+    return send(DESCRIPTIONS, describe, false, options)
+        .thenApply(answer -> {
+          if (!answer.hasDescription()) {
+            return Optional.of(AnswerFormat.toFailure(answer, false));
+          }
+          Layout described = Layout.of(answer.getDescription().getLayout());
+          layout = described;
+          header.set(
+              ExchangeHeader.newBuilder()
+                  .setClusterId(described.clusterId())
+                  .setUser(answer.getDescription().getUser())
+                  .build());
+          return Optional.empty();
+        });
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    if (request instanceof KvRequest.Probe probe) {
+      return probe(probe.group(), options);
+    }
+    int queue =
+        request instanceof KvRequest.OnKey one ? slots().groupOf(Slots.of(one.key())) : ALL_GROUPS;
+    boolean command = request.command();
+    return measured(
+        request.op(),
+        send(queue, CallFormat.call(request), command, options),
+        answer -> AnswerFormat.toKeys(answer, command));
+  }
+
+  /** A linearizable read needs the quorum too, and unlike a probe no right to observe. */
+  private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
+    return execute(
+            new MvccRequest.Read(group, HistoryReader.STATE, Consistency.LINEARIZABLE, 0, false),
+            options)
+        .thenApply(answer ->
+            answer instanceof KvAnswer.Failed failed
+                ? failed
+                : new KvAnswer.Written(group, answer.term(), 0, false));
+  }
+
+  @Override
+  public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
+    boolean command = request instanceof MvccRequest.Execute;
+    boolean waits = request instanceof MvccRequest.Read read && read.minIndex() > 0;
+    Op query = waits ? Op.MVCC_WATCH : Op.MVCC_QUERY;
+    return measured(
+        command ? Op.MVCC_COMMAND : query,
+        send(waits ? LONG_POLLS : request.group(), CallFormat.call(request), command, options),
+        answer -> AnswerFormat.toKeyspace(answer, command));
+  }
+
+  private <A extends GroupAnswer> CompletableFuture<A> measured(
+      Op op, CompletableFuture<Answer> sent, Function<Answer, A> decode) {
+    long startNanos = loop.nanoTime();
+    return sent.thenApply(answer -> {
+      A decoded = decode.apply(answer);
+      events.finished(op, decoded, loop.nanoTime() - startNanos);
+      return decoded;
+    });
+  }
+
+  /**
+   * Asks where a watch of these keys would begin now.
+   *
+   * @param found makes the result of a position
+   * @param failed makes the result of a failure
+   */
+  public <T> CompletableFuture<T> position(
+      KeyInterval keys,
+      CallOptions options,
+      Function<WatchPosition, T> found,
+      Function<KvAnswer.Failed, T> failed) {
+    return send(ALL_GROUPS, Call.newBuilder().setPosition(CallFormat.range(keys)), false, options)
+        .thenApply(answer ->
+            WatchPosition.parse(answer.getUpdate().getPosition())
+                .map(found)
+                .orElseGet(() -> failed.apply(AnswerFormat.toFailure(answer, false))));
+  }
+
+  /** Starts a watch on sharded keys. */
+  public RemoteWatch watch(KeyInterval keys, WatchPosition from, KeyWatch.Listener listener) {
+    WatchKeys.Builder watch =
+        WatchKeys.newBuilder().setRange(CallFormat.range(keys)).setPosition(from.toString());
+    RemoteWatch remote = new RemoteWatch(balancers, loop.environment().timer(), listener);
+    remote.start(
+        header.get().toBuilder().clearUser().build(), Call.newBuilder().setWatch(watch).build());
+    return remote;
+  }
+
+  private CompletableFuture<Answer> send(
+      int queue, Call.Builder call, boolean command, CallOptions options) {
+    long deadlineNanos = loop.nanoTime() + options.timeoutNanos();
+    PendingCall pending = new PendingCall(call.build(), command, options.identity(), deadlineNanos);
+    loop.execute(() -> queues.computeIfAbsent(queue, this::newQueue).add(pending));
+    return pending.answer;
+  }
+
+  private CallQueue newQueue(int queue) {
+    CallQueue.Mode mode = queue == LONG_POLLS ? CallQueue.Mode.LONG_POLLS : CallQueue.Mode.BATCHES;
+    return new CallQueue(mode, balancers, header, loop, events);
+  }
+
+  @Override
+  public Layout layout() {
+    return Objects.requireNonNull(layout, "no balancer has described the cluster");
+  }
+
+  @Override
+  public List<GroupView> groups() {
+    return layout().groups();
+  }
+}

@@ -1,0 +1,224 @@
+package dev.flotilla.client.exchange;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.connection.TlsFailures;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.exchange.v1.ExchangeHeader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The balancers that the user named, and HTTP to them. The client stays with one until it fails.
+ * Thread-safe.
+ */
+public final class Balancers implements AutoCloseable {
+  private static final long MIN_PATIENCE_NANOS = 1_000_000_000L;
+  private static final long MAX_PATIENCE_NANOS = 10_000_000_000L;
+  private static final int MAX_PROBLEM_BYTES = 2_048;
+  private static final Pattern DETAIL = Pattern.compile("\"detail\":\"([^\"]*)\"");
+  private static final Pattern TOKEN = Pattern.compile("\\p{Graph}+");
+
+  private final List<URI> addresses;
+  private final @Nullable Supplier<String> token;
+  private final HttpClient http;
+  private final AtomicInteger current;
+
+  /** Not virtual threads: an application that keeps those busy would delay renewals of leases. */
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(
+          Thread.ofPlatform().daemon().name("flotilla-client-http").factory());
+
+  /**
+   * @param addresses those that are not a balancer's are left out
+   * @param tls null = the system's authorities are trusted
+   * @param token asked for each request; null = none is sent
+   * @throws IllegalArgumentException when none is a balancer's, or one is malformed
+   */
+  public Balancers(
+      List<String> addresses,
+      @Nullable SSLContext tls,
+      @Nullable Supplier<String> token,
+      RandomGenerator random) {
+    this.addresses = addresses.stream().filter(Balancers::isAddress).map(Balancers::parse).toList();
+    if (this.addresses.isEmpty()) {
+      throw new IllegalArgumentException(
+          "only balancers take a token or a user's certificate; name one as http://host:port or"
+              + " https://host:port instead of "
+              + String.join(", ", addresses));
+    }
+    this.token = token;
+    this.current = new AtomicInteger(random.nextInt(this.addresses.size()));
+    HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+    this.http = (tls == null ? builder : builder.sslContext(tls)).build();
+  }
+
+  private static boolean isAddress(String address) {
+    return address.startsWith("http://") || address.startsWith("https://");
+  }
+
+  private static URI parse(String address) {
+    URI uri = URI.create(address);
+    if (uri.getHost() == null) {
+      throw new IllegalArgumentException("expected http://host:port, found " + address);
+    }
+    return uri;
+  }
+
+  /**
+   * Returns the token without blanks around it.
+   *
+   * @throws IllegalArgumentException when it cannot be one; the message does not show it
+   */
+  public static String checkedToken(String text) {
+    String stripped = text.strip();
+    if (!TOKEN.matcher(stripped).matches()) {
+      throw new IllegalArgumentException("a token is one word of printable ASCII characters");
+    }
+    return stripped;
+  }
+
+  /** The number of the balancer to use now. */
+  int current() {
+    return current.get();
+  }
+
+  /** Changes to the next balancer, unless another failure has done that. */
+  void failed(int balancer) {
+    current.compareAndSet(balancer, (balancer + 1) % addresses.size());
+  }
+
+  /** Runs a task that blocks. Cancelling it interrupts it. After {@link #close} nothing runs. */
+  Future<?> start(Runnable task) {
+    try {
+      return threads.submit(task);
+    } catch (RejectedExecutionException closed) {
+      return CompletableFuture.completedFuture(null);
+    }
+  }
+
+  /**
+   * Sends calls, and blocks until the balancer has admitted the request. Returns its answers.
+   *
+   * @param leftNanos until the last deadline of the calls
+   */
+  InputStream send(int balancer, ExchangeHeader header, List<Call> calls, long leftNanos)
+      throws ExchangeException, IOException, InterruptedException {
+    ByteString.Output body = ByteString.newOutput();
+    header.writeDelimitedTo(body);
+    for (Call call : calls) {
+      call.writeDelimitedTo(body);
+    }
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(addresses.get(balancer).resolve(CallFormat.PATH))
+            .timeout(patience(leftNanos))
+            .header("Content-Type", CallFormat.CONTENT_TYPE)
+            .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteString().toByteArray()));
+    if (token != null) {
+      request.header("Authorization", "Bearer " + nextToken(token));
+    }
+    HttpResponse<InputStream> response =
+        http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+    String type = response.headers().firstValue("Content-Type").orElse("");
+    if (response.statusCode() == 200 && type.equals(CallFormat.CONTENT_TYPE)) {
+      return response.body();
+    }
+    try (InputStream problem = response.body()) {
+      String text = new String(problem.readNBytes(MAX_PROBLEM_BYTES), StandardCharsets.UTF_8);
+      throw refusal(addresses.get(balancer), response.statusCode(), text);
+    }
+  }
+
+  /** A balancer sends its headers at once. One that is silent must leave time for the next. */
+  private Duration patience(long leftNanos) {
+    return Duration.ofNanos(
+        addresses.size() == 1
+            ? Math.max(MIN_PATIENCE_NANOS, leftNanos)
+            : Math.clamp(leftNanos / 3, MIN_PATIENCE_NANOS, MAX_PATIENCE_NANOS));
+  }
+
+  private static String nextToken(Supplier<String> supplier) throws ExchangeException {
+    try {
+      return checkedToken(supplier.get());
+    } catch (RuntimeException e) {
+      throw new ExchangeException(FailureCode.UNAVAILABLE, false, "there is no token: " + e);
+    }
+  }
+
+  private static ExchangeException refusal(URI address, int status, String problem) {
+    Matcher found = DETAIL.matcher(problem);
+    String detail = found.find() ? found.group(1) : "this is not a Flotilla balancer";
+    return switch (status) {
+      case 401, 403 ->
+          new ExchangeException(
+              FailureCode.FORBIDDEN,
+              false,
+              detail.startsWith("permission denied") ? detail : "permission denied: " + detail);
+      case 413 ->
+          new ExchangeException(
+              FailureCode.TOO_LARGE, false, "the request is too large for " + address);
+      case 429 -> new ExchangeException(FailureCode.OVERLOADED, false, address + " is overloaded");
+      default -> {
+        String reason =
+            switch (status) {
+              case 404, 405 -> "this is not a Flotilla balancer of version 0.3 or later";
+              case 502, 503, 504 -> "it is not ready, or a proxy cannot reach it";
+              default -> detail;
+            };
+        // A proxy may have passed the request on before it gave up.
+        boolean unknown = status / 100 != 4 && !problem.contains("\"outcome\":\"not_applied\"");
+        yield new ExchangeException(
+            FailureCode.UNAVAILABLE, unknown, address + ": " + reason + " (HTTP " + status + ")");
+      }
+    };
+  }
+
+  /** What a broken or missing connection means for the calls that it has not answered. */
+  ExchangeException lost(int balancer, Exception failure) {
+    boolean unsent =
+        failure instanceof ConnectException
+            || failure instanceof HttpConnectTimeoutException
+            || failure instanceof SSLHandshakeException;
+    String reason =
+        switch (failure) {
+          case ConnectException refused -> "nothing listens there";
+          case HttpTimeoutException silent -> "no answer in time";
+          default ->
+              TlsFailures.describe(failure)
+                  .or(() -> Optional.ofNullable(failure.getMessage()))
+                  .orElse("the connection broke");
+        };
+    return new ExchangeException(
+        FailureCode.UNAVAILABLE, !unsent, addresses.get(balancer) + ": " + reason);
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+    http.shutdownNow();
+  }
+}

@@ -1,0 +1,303 @@
+package dev.flotilla.client.exchange;
+
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.ClientSession;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.exchange.v1.ExchangeHeader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Sends calls in batches, and repeats those that fail for a passing reason until their deadline.
+ * Each group has a queue of its own, so that one without a leader delays no other. Confined to the
+ * loop.
+ */
+final class CallQueue {
+  /** The results that a group keeps for a client. No command is overtaken by more than these. */
+  private static final int SESSION_WINDOW = 1_024;
+
+  private static final int MAX_PENDING_CALLS = 16_384;
+  private static final long MAX_PENDING_BYTES = 64 << 20;
+  private static final int MAX_BATCH_BYTES = 512 << 10;
+
+  /** After the deadline, for the balancer's own answer, which says more than a timeout. */
+  private static final long GRACE_NANOS = 500_000_000L;
+
+  private static final long FIRST_PAUSE_NANOS = 10_000_000L;
+  private static final long MAX_PAUSE_NANOS = 500_000_000L;
+
+  /** How a queue spreads its calls over HTTP requests. */
+  enum Mode {
+    BATCHES(4, CallFormat.MAX_CALLS),
+    /** Each waits for a change, and must hold up no other. The caller repeats it. */
+    LONG_POLLS(1_024, 1);
+
+    private final int maxRequests;
+    private final int maxCalls;
+
+    Mode(int maxRequests, int maxCalls) {
+      this.maxRequests = maxRequests;
+      this.maxCalls = maxCalls;
+    }
+  }
+
+  private final Mode mode;
+  private final Balancers balancers;
+  private final AtomicReference<ExchangeHeader> header;
+  private final TaskLoop loop;
+  private final RouterEvents events;
+  private final ClientSession session;
+  private final Deque<PendingCall> waiting = new ArrayDeque<>();
+  private int pendingCalls;
+  private long pendingBytes;
+  private int openRequests;
+  private boolean sendScheduled;
+
+  /**
+   * @param header shared by the queues of a client; each corrects the user in it
+   */
+  CallQueue(
+      Mode mode,
+      Balancers balancers,
+      AtomicReference<ExchangeHeader> header,
+      TaskLoop loop,
+      RouterEvents events) {
+    this.mode = mode;
+    this.balancers = balancers;
+    this.header = header;
+    this.loop = loop;
+    this.events = events;
+    this.session = new ClientSession(loop.environment().random(), SESSION_WINDOW);
+  }
+
+  void add(PendingCall call) {
+    if (call.bytes > CallFormat.MAX_BODY_BYTES) {
+      refuse(call, FailureCode.TOO_LARGE, "the request is larger than any cluster allows");
+      return;
+    }
+    if (pendingCalls >= MAX_PENDING_CALLS || pendingBytes + call.bytes > MAX_PENDING_BYTES) {
+      refuse(call, FailureCode.OVERLOADED, "too many requests to the group are in flight");
+      return;
+    }
+    pendingCalls++;
+    pendingBytes += call.bytes;
+    Cancellable deadline = after(call.deadlineNanos - loop.nanoTime(), () -> expire(call));
+    loop.whenDone(
+        call.answer,
+        (answer, bug) -> {
+          deadline.cancel();
+          forget(call);
+        });
+    waiting.add(call);
+    sendSoon();
+  }
+
+  private static void refuse(PendingCall call, FailureCode code, String reason) {
+    call.attemptFailed(code, false, reason);
+    call.giveUp();
+  }
+
+  private Cancellable after(long delayNanos, Runnable task) {
+    return loop.environment().timer().after(delayNanos, () -> loop.execute(task));
+  }
+
+  private void expire(PendingCall call) {
+    if (call.inFlight) {
+      loop.after(GRACE_NANOS, call::giveUp);
+    } else {
+      call.giveUp();
+    }
+  }
+
+  private void forget(PendingCall call) {
+    pendingCalls--;
+    pendingBytes -= call.bytes;
+    CallerIdentity identity = call.identity;
+    if (call.numberedHere && identity != null) {
+      session.end(identity.seq());
+    }
+    sendSoon();
+  }
+
+  /** After the tasks that the loop has now, so that their calls share a request. */
+  private void sendSoon() {
+    if (!sendScheduled && !waiting.isEmpty()) {
+      sendScheduled = true;
+      loop.execute(this::send);
+    }
+  }
+
+  private void send() {
+    sendScheduled = false;
+    // Also while no request may begin, so that expired calls do not pile up.
+    while (!waiting.isEmpty() && waiting.getFirst().answer.isDone()) {
+      waiting.removeFirst();
+    }
+    while (openRequests < mode.maxRequests) {
+      ExchangeHeader sent = header.get();
+      List<PendingCall> batch = nextBatch(sent.getUser());
+      if (batch.isEmpty()) {
+        return;
+      }
+      openRequests++;
+      new OpenRequest().start(sent, batch);
+    }
+  }
+
+  private List<PendingCall> nextBatch(String user) {
+    List<PendingCall> batch = new ArrayList<>();
+    long bytes = 0;
+    while (!waiting.isEmpty() && batch.size() < mode.maxCalls) {
+      PendingCall call = waiting.getFirst();
+      call.sendOnlyAs(user);
+      if (!call.answer.isDone()) {
+        bytes += call.bytes;
+        if ((bytes > MAX_BATCH_BYTES && !batch.isEmpty()) || !number(call)) {
+          break;
+        }
+        batch.add(call);
+      }
+      waiting.removeFirst();
+    }
+    return batch;
+  }
+
+  /** Returns false while the session's window is full. */
+  private boolean number(PendingCall call) {
+    if (call.command && call.identity == null) {
+      call.identity = session.begin();
+      call.numberedHere = call.identity != null;
+      return call.numberedHere;
+    }
+    return true;
+  }
+
+  private void retryOrGiveUp(PendingCall call, FailureCode code) {
+    long full = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(call.attempts - 1, 16));
+    long pauseNanos = full / 2 + loop.environment().random().nextLong(full / 2);
+    // An attempt just before the deadline would only turn a certain outcome into an unknown one.
+    if (!code.retryable() || call.deadlineNanos - loop.nanoTime() < 2 * full) {
+      call.giveUp();
+      return;
+    }
+    events.retried(
+        0, code == FailureCode.OVERLOADED ? RetryReason.OVERLOADED : RetryReason.NODE_LOST);
+    loop.after(
+        pauseNanos,
+        () -> {
+          waiting.addFirst(call); // the window waits for it
+          sendSoon();
+        });
+  }
+
+  /** One HTTP request, until its response ends. */
+  private final class OpenRequest {
+    private final int balancer = balancers.current();
+    private final Map<Integer, PendingCall> unanswered = new HashMap<>();
+    private Cancellable watchdog = () -> {};
+    private boolean ended;
+
+    void start(ExchangeHeader sent, List<PendingCall> batch) {
+      long nowNanos = loop.nanoTime();
+      List<Call> calls = new ArrayList<>();
+      for (PendingCall call : batch) {
+        unanswered.put(calls.size(), call);
+        calls.add(call.send(nowNanos));
+      }
+      long leftNanos =
+          batch.stream().mapToLong(call -> call.deadlineNanos - nowNanos).max().orElseThrow();
+      Future<?> reader = balancers.start(() -> read(sent, calls, leftNanos));
+      watchdog =
+          after(
+              leftNanos + GRACE_NANOS,
+              () -> {
+                end(balancers.lost(balancer, new IOException("no answer in time")));
+                reader.cancel(true);
+              });
+    }
+
+    /** Runs on a thread of its own. */
+    private void read(ExchangeHeader sent, List<Call> calls, long leftNanos) {
+      ExchangeException cause;
+      try (InputStream in = balancers.send(balancer, sent, calls, leftNanos)) {
+        for (Answer next = AnswerFormat.read(in); next != null; next = AnswerFormat.read(in)) {
+          Answer answer = next;
+          loop.execute(() -> onAnswer(answer));
+        }
+        cause = balancers.lost(balancer, new IOException("its response ended early"));
+      } catch (ExchangeException e) {
+        cause = e;
+      } catch (IOException | RuntimeException e) {
+        cause = balancers.lost(balancer, e);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return; // by the watchdog, or because the client is closed
+      }
+      ExchangeException ofUnanswered = cause;
+      loop.execute(() -> end(ofUnanswered));
+    }
+
+    private void onAnswer(Answer answer) {
+      if (answer.hasOtherUser()) {
+        onOtherUser(answer.getOtherUser());
+        return;
+      }
+      PendingCall call = unanswered.remove(answer.getCall());
+      if (call == null) {
+        return;
+      }
+      if (!answer.hasFailure() || mode == Mode.LONG_POLLS) {
+        call.answer.complete(answer);
+        return;
+      }
+      FailureCode code = AnswerFormat.code(answer.getFailure());
+      if (code == FailureCode.NO_LEADER || code == FailureCode.TIMEOUT) {
+        balancers.failed(balancer); // it may be the one that cannot reach the nodes
+      }
+      call.attemptFailed(code, answer.getFailure().getUnknown(), answer.getFailure().getMessage());
+      retryOrGiveUp(call, code);
+    }
+
+    private void onOtherUser(String user) {
+      header.updateAndGet(known -> known.toBuilder().setUser(user).build());
+      failUnanswered(
+          new ExchangeException(FailureCode.UNAVAILABLE, false, "the client's user has changed"));
+    }
+
+    private void end(ExchangeException cause) {
+      if (ended) {
+        return;
+      }
+      ended = true;
+      watchdog.cancel();
+      openRequests--;
+      if (!unanswered.isEmpty() && cause.code == FailureCode.UNAVAILABLE) {
+        balancers.failed(balancer);
+      }
+      failUnanswered(cause);
+      sendSoon();
+    }
+
+    private void failUnanswered(ExchangeException cause) {
+      for (PendingCall call : unanswered.values()) {
+        call.attemptFailed(cause.code, cause.unknown, cause.reason());
+        retryOrGiveUp(call, cause.code);
+      }
+      unanswered.clear();
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package dev.flotilla.client.exchange;
+
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.exchange.v1.ExchangeHeader;
+import dev.flotilla.proto.exchange.v1.WatchUpdate;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A watch on sharded keys that a balancer runs, for the length of one response. When that breaks,
+ * the listener learns that the watch has ended, and may start another at its position.
+ */
+public final class RemoteWatch {
+  /** A balancer reports an idle watch's position every ten seconds. */
+  private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** Before the end is reported, so that no listener reconnects in a busy loop. */
+  private static final long PAUSE_MILLIS = 200;
+
+  private final Balancers balancers;
+  private final RouterEnvironment.Timer timer;
+  private final KeyWatch.Listener listener;
+  private final int balancer;
+  private final Semaphore resumed = new Semaphore(0);
+  private volatile @Nullable Future<?> reader;
+
+  /**
+   * @param listener called on the watch's own thread
+   */
+  RemoteWatch(Balancers balancers, RouterEnvironment.Timer timer, KeyWatch.Listener listener) {
+    this.balancers = balancers;
+    this.timer = timer;
+    this.listener = listener;
+    this.balancer = balancers.current();
+  }
+
+  void start(ExchangeHeader header, Call watch) {
+    reader =
+        balancers.start(() -> {
+          try {
+            if (!follow(header, watch)) {
+              Thread.sleep(PAUSE_MILLIS);
+            }
+          } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+          } finally {
+            listener.ended();
+          }
+        });
+  }
+
+  /** Returns false when the watch broke, and true when the listener is done with it. */
+  private boolean follow(ExchangeHeader header, Call watch) throws InterruptedException {
+    try (InputStream in = balancers.send(balancer, header, List.of(watch), MAX_SILENCE_NANOS)) {
+      for (Answer answer = next(in); answer != null; answer = next(in)) {
+        if (!answer.hasUpdate()) {
+          throw new ExchangeException(
+              AnswerFormat.code(answer.getFailure()),
+              false,
+              AnswerFormat.toFailure(answer, false).message());
+        }
+        if (!awaitListener() || !deliver(answer.getUpdate())) {
+          return true;
+        }
+      }
+    } catch (ExchangeException e) {
+      if (!e.code.retryable()) {
+        listener.lost(e.reason());
+        return true;
+      }
+      balancers.failed(balancer);
+    } catch (IOException e) {
+      if (!Thread.currentThread().isInterrupted()) {
+        balancers.failed(balancer);
+      }
+    }
+    return false;
+  }
+
+  private @Nullable Answer next(InputStream in) throws IOException {
+    RouterEnvironment.Cancellable silence =
+        timer.after(
+            MAX_SILENCE_NANOS,
+            () -> {
+              balancers.failed(balancer);
+              close();
+            });
+    try {
+      return AnswerFormat.read(in);
+    } finally {
+      silence.cancel();
+    }
+  }
+
+  /** Returns false when the listener wants no more. */
+  private boolean awaitListener() throws InterruptedException {
+    resumed.drainPermits();
+    while (!listener.isReady() && listener.isPermitted()) {
+      if (resumed.tryAcquire(1, TimeUnit.SECONDS)) {
+        resumed.drainPermits();
+      }
+    }
+    return listener.isPermitted();
+  }
+
+  /** Returns whether more can follow. */
+  private boolean deliver(WatchUpdate update) throws IOException {
+    if (!update.getLoss().isEmpty()) {
+      listener.lost(update.getLoss());
+      return false;
+    }
+    WatchPosition position =
+        WatchPosition.parse(update.getPosition())
+            .orElseThrow(() -> new IOException("the position cannot be read"));
+    if (update.getChangesCount() == 0) {
+      listener.reached(position);
+    } else {
+      listener.changed(update.getChangesList(), position);
+    }
+    return true;
+  }
+
+  /** Call when the listener is ready again. */
+  public void resume() {
+    resumed.release();
+  }
+
+  public void close() {
+    Future<?> running = reader;
+    if (running != null) {
+      running.cancel(true);
+    }
+  }
+}

@@ -1,0 +1,10 @@
+package dev.flotilla.client.routing;
+
+import java.util.concurrent.CompletableFuture;
+
+/** Lists the sharded keys of all groups, page by page. */
+@FunctionalInterface
+public interface KeyPages {
+  /** The next page: {@link KvAnswer.Keys}, or a failure. The future always completes normally. */
+  CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options);
+}

@@ -1,0 +1,136 @@
+package dev.flotilla.balancer.exchange;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.ExtensionRegistryLite;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.watch.KeyFeeds;
+import dev.flotilla.client.exchange.CallFormat;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.exchange.v1.ExchangeHeader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/**
+ * Runs the calls of one request concurrently, and writes each answer when it is ready. A call holds
+ * its permit until then, so a caller that reads slowly delays its own calls only.
+ */
+public final class ExchangeApi {
+  private final KvService service;
+  private final ExchangeCalls calls;
+  private final ExchangeWatches watches;
+
+  public ExchangeApi(KvService service, MvccService keyspaces, MergingScan lists, KeyFeeds feeds) {
+    this.service = service;
+    this.watches = new ExchangeWatches(feeds);
+    this.calls =
+        new ExchangeCalls(service, lists, new ExchangeKeyspaces(service, keyspaces), watches);
+  }
+
+  public Route route() {
+    return Route.data("POST", CallFormat.PATH, CallFormat.MAX_BODY_BYTES, this::exchange);
+  }
+
+  private record Body(ExchangeHeader header, List<Call> calls) {}
+
+  private CompletableFuture<WebResponse> exchange(WebRequest request) {
+    if (!CallFormat.CONTENT_TYPE.equals(request.header("Content-Type"))) {
+      throw HttpProblem.refused(
+          415, "UNSUPPORTED_MEDIA_TYPE", "an exchange is " + CallFormat.CONTENT_TYPE);
+    }
+    request.requireUnconditional();
+    Body body = parse(request.body());
+    String cluster = service.layout().clusterId();
+    if (!body.header.getClusterId().isEmpty() && !body.header.getClusterId().equals(cluster)) {
+      throw HttpProblem.conflict("it belongs to another cluster, '" + cluster + "'");
+    }
+    return CompletableFuture.completedFuture(respond(request, body));
+  }
+
+  private WebResponse respond(WebRequest request, Body body) {
+    String user = ExchangeCalls.user(request.permit());
+    if (body.header.hasUser() && !body.header.getUser().equals(user)) {
+      return stream(Answer.newBuilder().setOtherUser(user).build()::writeDelimitedTo);
+    }
+    if (body.calls.size() == 1 && body.calls.getFirst().hasWatch()) {
+      return watches.open(request, body.calls.getFirst().getWatch());
+    }
+    long arrivedNanos = System.nanoTime();
+    return stream(out -> run(request.permit(), body.calls, arrivedNanos, out));
+  }
+
+  private static WebResponse stream(WebResponse.Stream answers) {
+    return ExchangeWatches.unbuffered().stream(CallFormat.CONTENT_TYPE, answers);
+  }
+
+  private static Body parse(byte[] bytes) {
+    ExtensionRegistryLite none = ExtensionRegistryLite.getEmptyRegistry();
+    CodedInputStream in = CodedInputStream.newInstance(bytes);
+    try {
+      ExchangeHeader header = in.readMessage(ExchangeHeader.parser(), none);
+      List<Call> calls = new ArrayList<>();
+      do {
+        if (calls.size() == CallFormat.MAX_CALLS) {
+          throw HttpProblem.badRequest(
+              "an exchange has at most " + CallFormat.MAX_CALLS + " calls");
+        }
+        calls.add(in.readMessage(Call.parser(), none));
+      } while (!in.isAtEnd());
+      return new Body(header, calls);
+    } catch (IOException e) {
+      throw HttpProblem.badRequest("the body is not a header and calls in protobuf");
+    }
+  }
+
+  private record Running(int place, Permit permit, CompletableFuture<Answer.Builder> answer) {}
+
+  private void run(Permit batch, List<Call> all, long arrivedNanos, OutputStream out)
+      throws IOException {
+    Set<Running> running = new HashSet<>();
+    BlockingQueue<Running> answered = new LinkedBlockingQueue<>(all.size());
+    int started = 0;
+    try {
+      for (int written = 0; written < all.size(); written++) {
+        while (started < all.size()) {
+          Permit permit = running.isEmpty() ? batch.sequentialChild() : batch.tryConcurrentChild();
+          if (permit == null) {
+            break; // continue after a call completes
+          }
+          long elapsedNanos = System.nanoTime() - arrivedNanos;
+          Running call =
+              new Running(started, permit, calls.execute(all.get(started), permit, elapsedNanos));
+          running.add(call);
+          var _ = call.answer.whenComplete((_, _) -> answered.add(call));
+          started++;
+        }
+        if (answered.isEmpty()) {
+          out.flush();
+        }
+        Running next = answered.take();
+        next.answer.join().setCall(next.place).build().writeDelimitedTo(out);
+        running.remove(next);
+        next.permit.close();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the server is closing", e);
+    } finally {
+      // A call counts as in flight until it is answered, even if its answer is discarded.
+      running.forEach(call -> call.answer.whenComplete((_, _) -> call.permit.close()));
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package dev.flotilla.balancer.exchange;
+
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.exchange.AnswerFormat;
+import dev.flotilla.client.exchange.CallFormat;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.exchange.v1.CommandId;
+import dev.flotilla.proto.exchange.v1.Description;
+import dev.flotilla.range.KeyInterval;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Executes single calls of an exchange. */
+record ExchangeCalls(
+    KvService service, MergingScan lists, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
+
+  /**
+   * Revisions count per slot, so a restored one raises those of other users' keys too. This limit
+   * leaves them room below 2^53.
+   */
+  private static final long MAX_RESTORED_REVISION = 1L << 52;
+
+  /** Bounds the waits that the router does not: those for memory and for a position. */
+  private static final long MAX_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** The user who calls; empty without one. */
+  static String user(Permit permit) {
+    Principal principal = permit.caller().principal();
+    return principal == null ? "" : principal.user();
+  }
+
+  static CompletableFuture<Answer.Builder> refuse(FailureCode code, String message) {
+    return CompletableFuture.completedFuture(AnswerFormat.refusal(code, message));
+  }
+
+  /** Runs a read when there is memory for a page of its answer. */
+  static CompletableFuture<Answer.Builder> withPage(
+      Permit permit, CallOptions options, Supplier<CompletableFuture<Answer.Builder>> read) {
+    return permit
+        .reserve(MergingScan.MAX_PAGE_BYTES, options.timeoutNanos())
+        .thenCompose(reserved ->
+            reserved
+                ? read.get()
+                : refuse(FailureCode.OVERLOADED, "there is no memory for a page"));
+  }
+
+  /**
+   * @param elapsedNanos since its request arrived
+   */
+  CompletableFuture<Answer.Builder> execute(Call call, Permit permit, long elapsedNanos) {
+    long leftNanos = TimeUnit.MILLISECONDS.toNanos(call.getTimeoutMillis()) - elapsedNanos;
+    if (leftNanos <= 0) {
+      return refuse(FailureCode.TIMEOUT, "the balancer had no time left for the request");
+    }
+    CallOptions options = new CallOptions(Math.min(leftNanos, MAX_CALL_NANOS), null);
+    try {
+      return switch (call.getOpCase()) {
+        case DESCRIBE -> CompletableFuture.completedFuture(describe(permit));
+        case POSITION -> watches.position(call.getPosition(), permit, options);
+        case WATCH -> refuse(FailureCode.BAD_REQUEST, "a watch needs a request of its own");
+        case KEYSPACE_COMMAND ->
+            keyspaces.execute(call.getKeyspaceCommand(), permit, numbered(options, call, permit));
+        case KEYSPACE_QUERY ->
+            keyspaces.read(call.getKeyspaceQuery(), CallFormat.consistency(call), permit, options);
+        default -> {
+          KvRequest request = CallFormat.request(call);
+          yield execute(
+              request, permit, request.command() ? numbered(options, call, permit) : options);
+        }
+      };
+    } catch (IllegalArgumentException e) {
+      return refuse(FailureCode.BAD_REQUEST, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Answer.Builder describe(Permit permit) {
+    return Answer.newBuilder()
+        .setDescription(
+            Description.newBuilder().setLayout(service.layout().toProto()).setUser(user(permit)));
+  }
+
+  private CompletableFuture<Answer.Builder> execute(
+      KvRequest request, Permit permit, CallOptions options) {
+    return switch (request) {
+      case KvRequest.Get get -> answer(permit.read(get, options));
+      case KvRequest.Scan scan ->
+          withPage(permit, options, () -> answer(permit.list(lists, scan, options)));
+      case KvRequest.Put put
+          when put.restoredRevision() > MAX_RESTORED_REVISION
+              && !permit.permissions().mayWrite(KeyInterval.ALL) ->
+          refuse(
+              FailureCode.FORBIDDEN,
+              "permission denied: a revision above 2^52 needs the right to write all keys");
+      default -> answer(permit.execute(request, options));
+    };
+  }
+
+  private static CompletableFuture<Answer.Builder> answer(CompletableFuture<KvAnswer> answer) {
+    return answer.thenApply(AnswerFormat::ofKeys);
+  }
+
+  /**
+   * Scopes the client id by user, like {@code X-Client-Id}, so that nobody can use up another
+   * user's numbers or read their results.
+   *
+   * @throws IllegalArgumentException when the call has no valid id
+   */
+  private static CallOptions numbered(CallOptions options, Call call, Permit permit) {
+    CommandId id = call.getId();
+    long high = id.getClientIdHigh();
+    long low = id.getClientIdLow();
+    if (high == 0 && low == 0) {
+      throw new IllegalArgumentException("a command needs a client id");
+    }
+    String user = user(permit);
+    return new CallOptions(
+        options.timeoutNanos(),
+        user.isEmpty()
+            ? new CallerIdentity(high, low, id.getSeq(), id.getAckedBelow())
+            : CallerIdentity.of(
+                user + "\nexchange " + new UUID(high, low), id.getSeq(), id.getAckedBelow()));
+  }
+}

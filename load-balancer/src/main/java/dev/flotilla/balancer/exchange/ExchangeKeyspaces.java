@@ -1,0 +1,185 @@
+package dev.flotilla.balancer.exchange;
+
+import dev.flotilla.balancer.etcd.OwnLeases;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.exchange.AnswerFormat;
+import dev.flotilla.client.history.HistoryReader;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.KeyspaceCommand;
+import dev.flotilla.proto.exchange.v1.KeyspaceQuery;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.ReadEvents;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.range.KeyInterval;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls for ordered keyspaces. Each command and query is built anew from the parts that a
+ * client may choose. Methods throw {@link IllegalArgumentException} for a call that is not allowed.
+ */
+record ExchangeKeyspaces(KvService layouts, MvccService service) {
+
+  CompletableFuture<Answer.Builder> execute(
+      KeyspaceCommand call, Permit permit, CallOptions options) {
+    int group = keyspace(call.getGroup());
+    Command command = allowed(call.getCommand(), ExchangeCalls.user(permit));
+    // As at etcd's port, renewals are not rate-limited: a busy user would lose their locks.
+    return unless(
+        command.hasRenewLeases() ? null : permit.decide(new MvccRequest.Execute(group, command)),
+        () ->
+            OwnLeases.execute(service, group, command, permit, options)
+                .thenApply(AnswerFormat::ofKeyspace));
+  }
+
+  private static Command allowed(Command sent, String user) {
+    Command.Builder command = Command.newBuilder();
+    if (sent.hasTxn() && isSimple(sent.getTxn())) {
+      command.setTxn(sent.getTxn());
+    } else if (sent.hasGrantLease()) {
+      command.setGrantLease(
+          GrantLease.newBuilder()
+              .setTtlSeconds(sent.getGrantLease().getTtlSeconds())
+              .setOwner(user));
+    } else if (sent.hasRevokeLease()) {
+      command.setRevokeLease(sent.getRevokeLease());
+    } else if (sent.getRenewLeases().getIdsCount() == 1) {
+      command.setRenewLeases(sent.getRenewLeases());
+    } else {
+      throw new IllegalArgumentException("an exchange does not take this command");
+    }
+    return command.build();
+  }
+
+  /** The answer of such a transaction has at most one key, so it needs no memory reserved. */
+  private static boolean isSimple(TxnRequest txn) {
+    return isSimple(txn.getSuccessList()) && isSimple(txn.getFailureList());
+  }
+
+  private static boolean isSimple(List<RequestOp> branch) {
+    return branch.size() <= 1
+        && branch.stream()
+            .allMatch(one ->
+                !one.hasRequestTxn()
+                    && one.getRequestRange().getRangeEnd().isEmpty()
+                    && one.getRequestDeleteRange().getRangeEnd().isEmpty());
+  }
+
+  CompletableFuture<Answer.Builder> read(
+      KeyspaceQuery call, Consistency consistency, Permit permit, CallOptions options) {
+    Query query = call.getQuery();
+    if (query.hasRange()) {
+      return range(keyspace(call.getGroup()), query, permit, options);
+    }
+    if (query.hasEvents()) {
+      return events(
+          keyspace(call.getGroup()), query.getEvents(), call.getMinIndex(), permit, options);
+    }
+    if (!query.hasState()) {
+      throw new IllegalArgumentException("an exchange does not take this query");
+    }
+    if (call.getMinIndex() > 0) {
+      // The wait of a watch. Watches are not rate-limited.
+      return answer(awaitIndex(keyspace(call.getGroup()), call.getMinIndex(), options));
+    }
+    MvccRequest state =
+        new MvccRequest.Read(
+            group(call.getGroup()).id(), HistoryReader.STATE, consistency, 0, false);
+    return unless(permit.decide(state), () -> answer(service.execute(state, options)));
+  }
+
+  private CompletableFuture<Answer.Builder> range(
+      int group, Query sent, Permit permit, CallOptions options) {
+    int pageBytes = sent.getPageBytes();
+    boolean large =
+        !sent.getRange().getRangeEnd().isEmpty()
+            && (pageBytes <= 0 || pageBytes > Gate.SMALL_BYTES);
+    Query query =
+        Query.newBuilder().setRange(sent.getRange()).setPageBytes(large ? 0 : pageBytes).build();
+    MvccRequest request = new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, large);
+    Supplier<CompletableFuture<Answer.Builder>> read =
+        () -> answer(service.execute(request, options));
+    return unless(
+        permit.decide(request), large ? () -> ExchangeCalls.withPage(permit, options, read) : read);
+  }
+
+  /** A small query does the waiting, because all callers share the few places for large answers. */
+  private CompletableFuture<Answer.Builder> events(
+      int group, ReadEvents events, long minIndex, Permit permit, CallOptions options) {
+    KeyInterval keys =
+        events.getKey().isEmpty()
+            ? KeyInterval.ALL
+            : KeyInterval.of(events.getKey(), events.getRangeEnd());
+    Query query = Query.newBuilder().setEvents(events).build();
+    MvccRequest page = new MvccRequest.Read(group, query, Consistency.STALE, minIndex, true);
+    return unless(
+        permit.decideWatch(keys),
+        () ->
+            awaitIndex(group, minIndex, options)
+                .thenCompose(state -> {
+                  if (state instanceof KvAnswer.Failed failed) {
+                    return CompletableFuture.completedFuture(AnswerFormat.ofKeys(failed));
+                  }
+                  // The right may have ended during the wait.
+                  return permit.permissions().mayRead(keys)
+                      ? ExchangeCalls.withPage(
+                          permit, options, () -> answer(service.execute(page, options)))
+                      : ExchangeCalls.refuse(
+                          KvAnswer.FailureCode.FORBIDDEN,
+                          "permission denied: the right to read the keys has ended");
+                }));
+  }
+
+  private CompletableFuture<MvccAnswer> awaitIndex(int group, long index, CallOptions options) {
+    return service.execute(
+        new MvccRequest.Read(group, HistoryReader.STATE, Consistency.STALE, index, false), options);
+  }
+
+  /** Leaves out the size and the hash of the keyspace, which are about everybody's keys. */
+  private static CompletableFuture<Answer.Builder> answer(CompletableFuture<MvccAnswer> read) {
+    return read.thenApply(result -> {
+      Answer.Builder answer = AnswerFormat.ofKeyspace(result);
+      if (answer.getRead().hasState()) {
+        answer.getReadBuilder().clearState();
+      }
+      return answer;
+    });
+  }
+
+  private static CompletableFuture<Answer.Builder> unless(
+      KvAnswer.@Nullable Failed refused, Supplier<CompletableFuture<Answer.Builder>> action) {
+    return refused == null
+        ? action.get()
+        : CompletableFuture.completedFuture(AnswerFormat.ofKeys(refused));
+  }
+
+  private int keyspace(int id) {
+    if (group(id).kind() != GroupKind.MVCC) {
+      throw new IllegalArgumentException("the group " + id + " is not a keyspace");
+    }
+    return id;
+  }
+
+  private GroupView group(int id) {
+    return layouts
+        .layout()
+        .group(id)
+        .filter(group -> !group.isMeta())
+        .orElseThrow(() -> new IllegalArgumentException("no group " + id + " holds users' keys"));
+  }
+}

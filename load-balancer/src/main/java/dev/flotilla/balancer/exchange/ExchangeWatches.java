@@ -1,0 +1,169 @@
+package dev.flotilla.balancer.exchange;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.balancer.http.ChunkedBody;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.watch.KeyFeeds;
+import dev.flotilla.client.exchange.AnswerFormat;
+import dev.flotilla.client.exchange.CallFormat;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.KeyRange;
+import dev.flotilla.proto.exchange.v1.WatchKeys;
+import dev.flotilla.proto.exchange.v1.WatchUpdate;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.range.KeyInterval;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Watches on sharded keys, from the feeds that all watches of the balancer share. */
+record ExchangeWatches(KeyFeeds feeds) {
+  private static final String NO_KEYS = "a watch needs a range that has keys and a first one";
+
+  /** A response whose parts a proxy passes on as they come. */
+  static WebResponse unbuffered() {
+    return new WebResponse(200).header("X-Accel-Buffering", "no");
+  }
+
+  /** A group would read an empty start, or an end before the start, as all keys. */
+  private static Optional<KeyInterval> keys(KeyRange range) {
+    return Optional.of(CallFormat.keys(range))
+        .filter(keys -> !keys.isEmpty() && !keys.start().isEmpty());
+  }
+
+  /** Where a watch would begin now. */
+  CompletableFuture<Answer.Builder> position(KeyRange range, Permit permit, CallOptions options) {
+    KeyInterval keys = keys(range).orElseThrow(() -> new IllegalArgumentException(NO_KEYS));
+    KvAnswer.Failed refused = permit.decideWatch(keys);
+    if (refused != null) {
+      return CompletableFuture.completedFuture(AnswerFormat.ofKeys(refused));
+    }
+    CompletableFuture<Answer.Builder> answer = new CompletableFuture<>();
+    KeyWatch watch = feeds.watch(keys, Optional.empty(), new FirstPosition(answer));
+    watch.start();
+    return answer
+        .completeOnTimeout(
+            AnswerFormat.refusal(FailureCode.TIMEOUT, "not all groups gave their position in time"),
+            options.timeoutNanos(),
+            TimeUnit.NANOSECONDS)
+        .whenComplete((_, _) -> watch.close());
+  }
+
+  /** Starts a watch. Call it on the connection's loop. */
+  WebResponse open(WebRequest request, WatchKeys call) {
+    KeyInterval keys = keys(call.getRange()).orElseThrow(() -> HttpProblem.badRequest(NO_KEYS));
+    WatchPosition from =
+        WatchPosition.parse(call.getPosition())
+            .orElseThrow(() -> HttpProblem.badRequest("the position is invalid"));
+    ChunkedBody body = new ChunkedBody();
+    Updates updates = new Updates(body, keys, request.permit());
+    KvAnswer.Failed refused = request.permit().decideWatch(keys);
+    if (refused != null) {
+      updates.write(AnswerFormat.ofKeys(refused));
+      body.end();
+    } else if (!request.permit().countAs(RequestKind.WAITING)) {
+      throw HttpProblem.overloaded(429, "too many watches are open");
+    } else {
+      KeyWatch watch = feeds.watch(keys, Optional.of(from), updates);
+      body.onReady(watch::resume);
+      request.onHangUp(watch::close);
+      watch.start();
+    }
+    return unbuffered().chunks(CallFormat.CONTENT_TYPE, body);
+  }
+
+  private static Answer.Builder update(List<Event> changes, WatchPosition position) {
+    return Answer.newBuilder()
+        .setUpdate(
+            WatchUpdate.newBuilder().addAllChanges(changes).setPosition(position.toString()));
+  }
+
+  private record FirstPosition(CompletableFuture<Answer.Builder> answer)
+      implements KeyWatch.Listener {
+    @Override
+    public boolean isReady() {
+      return false;
+    }
+
+    @Override
+    public void changed(List<Event> changes, WatchPosition position) {
+      // Never called, because it is never ready.
+    }
+
+    @Override
+    public void reached(WatchPosition position) {
+      answer.complete(update(List.of(), position));
+    }
+
+    @Override
+    public void missed(WatchPosition position) {
+      reached(position);
+    }
+
+    @Override
+    public void ended() {
+      answer.complete(AnswerFormat.refusal(FailureCode.UNAVAILABLE, "the balancer is closing"));
+    }
+  }
+
+  /** After a loss the client closes the connection, and reads nothing that follows. */
+  private record Updates(ChunkedBody body, KeyInterval keys, Permit permit)
+      implements KeyWatch.Listener {
+    void write(Answer.Builder answer) {
+      ByteString.Output bytes = ByteString.newOutput();
+      try {
+        answer.build().writeDelimitedTo(bytes);
+      } catch (IOException e) {
+        throw new UncheckedIOException("a write to memory failed", e);
+      }
+      body.write(bytes.toByteString().toByteArray());
+    }
+
+    @Override
+    public boolean isReady() {
+      return body.isReady();
+    }
+
+    @Override
+    public boolean isPermitted() {
+      return permit.permissions().mayRead(keys);
+    }
+
+    @Override
+    public void changed(List<Event> changes, WatchPosition position) {
+      write(update(changes, position));
+    }
+
+    @Override
+    public void reached(WatchPosition position) {
+      write(update(List.of(), position));
+    }
+
+    @Override
+    public void lost(String reason) {
+      write(Answer.newBuilder().setUpdate(WatchUpdate.newBuilder().setLoss(reason)));
+    }
+
+    @Override
+    public void missed(WatchPosition position) {
+      // The client has learned of it through lost(), and keeps its position.
+    }
+
+    @Override
+    public void ended() {
+      body.end();
+    }
+  }
+}
