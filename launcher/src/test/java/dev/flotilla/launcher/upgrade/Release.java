@@ -53,13 +53,14 @@ record Release(Path root) {
   }
 
   /**
-   * Builds a commit below {@code target}, unless that is done or {@code -Dflotilla.release.COMMIT}
-   * names a built checkout. Skips the test when the clone lacks the commit.
+   * Builds a commit below {@code target} or {@code -Dflotilla.releases}, unless that is done or
+   * {@code -Dflotilla.release.COMMIT} names a built checkout. Skips the test when the clone lacks
+   * the commit.
    */
   private static Release of(String commit) throws IOException, InterruptedException {
     String ready = System.getProperty("flotilla.release." + commit);
-    Release release =
-        new Release(Path.of(ready == null ? "target/releases/" + commit : ready).toAbsolutePath());
+    Path usual = Path.of(System.getProperty("flotilla.releases", "target/releases"), commit);
+    Release release = new Release((ready == null ? usual : Path.of(ready)).toAbsolutePath());
     if (ready != null || Files.exists(release.root.resolve("BUILT"))) {
       return release;
     }
