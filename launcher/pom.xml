@@ -107,6 +107,11 @@
           <artifactId>spring-boot-health</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>org.springframework.session</groupId>
+          <artifactId>spring-session-core</artifactId>
+          <scope>test</scope>
+        </dependency>
         <!-- Helm inside the JVM lints and renders the chart; its native library comes with it. -->
         <dependency>
           <groupId>com.marcnuri.helm-java</groupId>

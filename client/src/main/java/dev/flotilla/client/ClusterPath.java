@@ -2,11 +2,11 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KeyPages;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.PagedScan;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.range.KeyInterval;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * How requests reach the cluster: directly, or through balancers. Thread-safe and never blocks.
  * Futures always complete normally.
  */
-interface ClusterPath extends KeyPages, AutoCloseable {
+interface ClusterPath extends PagedScan, AutoCloseable {
   /** The controls of a watch that has started. */
   record OpenWatch(Runnable resume, Runnable close) {}
 

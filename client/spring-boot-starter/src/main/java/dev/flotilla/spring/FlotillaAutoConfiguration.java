@@ -2,7 +2,10 @@ package dev.flotilla.spring;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
+import java.nio.file.Path;
 import java.util.List;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -28,6 +31,8 @@ import org.springframework.core.serializer.support.SerializationDelegate;
     beforeName = "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration")
 @EnableConfigurationProperties(FlotillaProperties.class)
 public final class FlotillaAutoConfiguration {
+  private static final Log LOG = LogFactory.getLog(FlotillaAutoConfiguration.class);
+
   @Bean
   @ConditionalOnMissingBean
   FlotillaClient flotillaClient(FlotillaProperties properties) {
@@ -39,10 +44,38 @@ public final class FlotillaAutoConfiguration {
       builder.clusterId(properties.clusterId());
     }
     FlotillaProperties.Certificates tls = properties.tls();
-    if (tls != null) {
+    if (tls != null && tls.certificate() != null && tls.key() != null) {
       builder.tls(tls.ca(), tls.certificate(), tls.key());
+    } else if (tls != null) {
+      builder.tls(tls.ca());
     }
+    if (properties.throughBalancers()) {
+      builder.throughBalancers();
+    }
+    logIn(builder, properties);
     return builder.connect();
+  }
+
+  private static void logIn(FlotillaClientBuilder builder, FlotillaProperties properties) {
+    Path file = properties.tokenFile();
+    String token = properties.token();
+    if (file != null) {
+      builder.token(new TokenFile(file));
+    } else if (token != null && !token.isBlank()) {
+      // The command line's variable also binds to the property, in applications that never meant
+      // it.
+      if (token.equals(System.getenv("FLOTILLA_TOKEN"))
+          && properties.addresses().stream().noneMatch(address -> address.contains("://"))) {
+        LOG.warn("FLOTILLA_TOKEN is not used, because flotilla.addresses names no balancer");
+      } else {
+        builder.token(token);
+      }
+    }
+  }
+
+  static SerializationDelegate javaSerialization(ResourceLoader classes) {
+    return new SerializationDelegate(
+        new DefaultSerializer(), new DefaultDeserializer(classes.getClassLoader()));
   }
 
   /** For applications with {@code @EnableCaching} that have chosen no other cache. */
@@ -57,9 +90,9 @@ public final class FlotillaAutoConfiguration {
       FlotillaClient client, FlotillaProperties properties, ResourceLoader classes) {
     return new FlotillaCacheManager(
         client,
-        properties.cacheTtl(),
-        new SerializationDelegate(
-            new DefaultSerializer(), new DefaultDeserializer(classes.getClassLoader())));
+        properties.keyPrefix() + "cache/",
+        name -> properties.cacheTtls().getOrDefault(name, properties.cacheTtl()),
+        javaSerialization(classes));
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -51,11 +51,15 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
   FlotillaCache(
-      String name, FlotillaClient client, Duration timeToLive, SerializationDelegate format) {
+      String name,
+      String allCaches,
+      FlotillaClient client,
+      Duration timeToLive,
+      SerializationDelegate format) {
     super(true);
     this.name = name;
     this.prefix =
-        "cache/"
+        allCaches
             + URLEncoder.encode(CacheKeys.name(name).orElseThrow(), StandardCharsets.UTF_8)
             + "/";
     this.client = client;
@@ -166,9 +170,13 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
         });
   }
 
-  /** The key and the time to live are valid, so only its size can make an entry invalid. */
+  /**
+   * The key and the time to live are valid, so only its size or a missing right can make an entry
+   * invalid.
+   */
   private void requireTooLarge(NotAppliedException refusal) {
-    if (refusal.reason() != Outcome.Reason.INVALID) {
+    if (refusal.reason() != Outcome.Reason.INVALID
+        || String.valueOf(refusal.getMessage()).startsWith("permission denied")) {
       throw refusal;
     }
     warnOnce("a value is not stored", refusal);

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.serializer.support.SerializationDelegate;
@@ -13,7 +14,8 @@ import org.springframework.core.serializer.support.SerializationDelegate;
 /** Caches that all instances of an application share, as keys {@code cache/NAME/KEY}. */
 public final class FlotillaCacheManager implements CacheManager {
   private final FlotillaClient client;
-  private final Duration timeToLive;
+  private final String prefix;
+  private final Function<String, Duration> timeToLive;
   private final SerializationDelegate format;
   private final Map<String, Cache> caches = new ConcurrentHashMap<>();
 
@@ -23,7 +25,21 @@ public final class FlotillaCacheManager implements CacheManager {
    */
   public FlotillaCacheManager(
       FlotillaClient client, Duration timeToLive, SerializationDelegate format) {
+    this(client, "cache/", name -> timeToLive, format);
+  }
+
+  /**
+   * @param prefix of the keys instead of {@code cache/}
+   * @param timeToLive gives that of a cache's entries for the cache's name
+   * @param format turns values into bytes and back
+   */
+  public FlotillaCacheManager(
+      FlotillaClient client,
+      String prefix,
+      Function<String, Duration> timeToLive,
+      SerializationDelegate format) {
     this.client = client;
+    this.prefix = prefix;
     this.timeToLive = timeToLive;
     this.format = format;
   }
@@ -31,7 +47,7 @@ public final class FlotillaCacheManager implements CacheManager {
   @Override
   public Cache getCache(String name) {
     return caches.computeIfAbsent(
-        name, ignored -> new FlotillaCache(name, client, timeToLive, format));
+        name, ignored -> new FlotillaCache(name, prefix, client, timeToLive.apply(name), format));
   }
 
   @Override

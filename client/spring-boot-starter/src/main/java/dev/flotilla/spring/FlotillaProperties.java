@@ -3,20 +3,28 @@ package dev.flotilla.spring;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
  * The properties {@code flotilla.*}.
  *
- * @param addresses nodes ({@code host:port}) or balancers ({@code http://host:port})
- * @param clusterId null = any cluster
- * @param timeout of a request, retries included
- * @param connectTimeout how long the application's start waits for the cluster
- * @param healthTimeout how long a health check waits for a group
- * @param cacheTtl how long an entry of a cache lives
- * @param tls null = plain text
+ * @param addresses Nodes (host:port) or balancers (http://host:port). A token needs a balancer.
+ * @param clusterId The id of the cluster. If it is set, the client refuses any other cluster.
+ * @param timeout How long a request may take, retries included.
+ * @param connectTimeout How long the application's start waits for the cluster.
+ * @param healthTimeout How long a health check waits for a group.
+ * @param cacheTtl How long an entry lives in a cache that has no time of its own.
+ * @param tls Certificates. Without them, nodes are called in plain text.
+ * @param token The token to log in with. The client then talks to balancers only.
+ * @param tokenFile A file with the token to log in with. It is read again when the token changes.
+ * @param throughBalancers Whether the client talks to balancers only, even without a token.
+ * @param keyPrefix What the keys of caches and sessions begin with, such as shop/.
+ * @param cacheTtls How long an entry lives, by the name of its cache.
+ * @param session Spring Session.
  */
 @ConfigurationProperties("flotilla")
 public record FlotillaProperties(
@@ -26,14 +34,75 @@ public record FlotillaProperties(
     @DefaultValue("10s") Duration connectTimeout,
     @DefaultValue("1s") Duration healthTimeout,
     @DefaultValue("1h") Duration cacheTtl,
-    @Nullable Certificates tls) {
+    @Nullable Certificates tls,
+    @Nullable String token,
+    @Nullable Path tokenFile,
+    @DefaultValue("false") boolean throughBalancers,
+    @DefaultValue("") String keyPrefix,
+    @DefaultValue Map<String, Duration> cacheTtls,
+    @DefaultValue Sessions session) {
 
-  /** PEM files, as {@code flotilla cert create client/NAME} writes them. */
-  public record Certificates(Path ca, Path certificate, Path key) {
+  @ConstructorBinding
+  public FlotillaProperties {
+    cacheTtls = Map.copyOf(cacheTtls);
+    cacheTtls.forEach((name, time) -> {
+      if (time.toMillis() < 1) {
+        throw new IllegalArgumentException("flotilla.cache-ttls." + name + " must be positive");
+      }
+    });
+  }
+
+  /** Properties without a token, a prefix, or caches with times of their own. */
+  public FlotillaProperties(
+      List<String> addresses,
+      @Nullable String clusterId,
+      Duration timeout,
+      Duration connectTimeout,
+      Duration healthTimeout,
+      Duration cacheTtl,
+      @Nullable Certificates tls) {
+    this(
+        addresses,
+        clusterId,
+        timeout,
+        connectTimeout,
+        healthTimeout,
+        cacheTtl,
+        tls,
+        null,
+        null,
+        false,
+        "",
+        Map.of(),
+        new Sessions(true));
+  }
+
+  /** Leaves out the token. */
+  @Override
+  public String toString() {
+    return "FlotillaProperties[addresses=" + addresses + ", keyPrefix=" + keyPrefix + "]";
+  }
+
+  /**
+   * PEM files, as {@code flotilla cert create} writes them.
+   *
+   * @param ca The certificate authorities to trust. A client with a token needs only this file.
+   * @param certificate The certificate of this application.
+   * @param key The key of the certificate.
+   */
+  public record Certificates(Path ca, @Nullable Path certificate, @Nullable Path key) {
     public Certificates {
-      if (ca == null || certificate == null || key == null) {
-        throw new IllegalArgumentException("flotilla.tls needs all of ca, certificate and key");
+      if (ca == null || (certificate == null) != (key == null)) {
+        throw new IllegalArgumentException(
+            "flotilla.tls needs ca alone, or all of ca, certificate and key");
       }
     }
   }
+
+  /**
+   * The properties {@code flotilla.session.*}.
+   *
+   * @param enabled Whether HTTP sessions are stored in Flotilla if Spring Session is there.
+   */
+  public record Sessions(@DefaultValue("true") boolean enabled) {}
 }

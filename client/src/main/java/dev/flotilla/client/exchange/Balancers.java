@@ -38,7 +38,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Balancers implements AutoCloseable {
   private static final long MIN_PATIENCE_NANOS = 1_000_000_000L;
-  private static final long MAX_PATIENCE_NANOS = 10_000_000_000L;
+
+  /** Leaves time to renew the lease of a lock at another balancer. */
+  private static final long MAX_PATIENCE_NANOS = 3_000_000_000L;
+
+  /** The time to upload a byte at 250 kB a second. */
+  private static final long NANOS_PER_BYTE = 4_000;
+
   private static final int MAX_PROBLEM_BYTES = 2_048;
   private static final Pattern DETAIL = Pattern.compile("\"detail\":\"([^\"]*)\"");
   private static final Pattern TOKEN = Pattern.compile("\\p{Graph}+");
@@ -135,7 +141,7 @@ public final class Balancers implements AutoCloseable {
     }
     HttpRequest.Builder request =
         HttpRequest.newBuilder(addresses.get(balancer).resolve(CallFormat.PATH))
-            .timeout(patience(leftNanos))
+            .timeout(patience(leftNanos).plusNanos(NANOS_PER_BYTE * body.size()))
             .header("Content-Type", CallFormat.CONTENT_TYPE)
             .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteString().toByteArray()));
     if (token != null) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
  * Each round is an {@link EpochRound}, so a key whose slot moves is in exactly one of its answers.
  */
-public final class MergingScan implements KeyPages {
+public final class MergingScan implements PagedScan {
   /** Limits the rounds per page, because a round can find no keys. */
   private static final int MAX_ROUNDS = 64;
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key that exists throughout is deleted. One that is written meanwhile may stay.
  */
-public record RangeDelete(KvService service, KeyPages lists) {
+public record RangeDelete(KvService service, PagedScan lists) {
   public static final int MAX_STEP_KEYS = 1_000;
 
   /** Well below a group's limit of requests in flight, which other callers need too. */

@@ -47,6 +47,8 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The Java client through balancers, as users who have the keys below {@code shop/}. */
 @Timeout(180)
@@ -275,22 +277,26 @@ final class ClientWithTokenTest {
     }
   }
 
-  @Test
-  void aWriteWhoseAnswerIsLostIsRepeatedAtAnotherBalancerAndTakesEffectOnce() throws IOException {
+  @ParameterizedTest(name = "the first balancer {0}")
+  @ValueSource(strings = {"stops", "hangs"})
+  void aWriteWhoseAnswerIsLostIsRepeatedAtAnotherBalancerAndTakesEffectOnce(String fault)
+      throws IOException {
+    String key = "shop/once/" + fault;
     try (Relay one = new Relay(cluster.port(0));
         Relay two = new Relay(cluster.port(1));
         FlotillaClient client = patient(one.url(), two.url()).token("ann").connect()) {
       one.losesAnswers = true;
       two.losesAnswers = true;
-      CompletableFuture<Outcome<AddResult>> add = client.submit(Request.add("shop/once", 1));
-      Awaitility.await()
-          .until(() -> ann.get("shop/once").isPresent() && (one.hasLost || two.hasLost));
+      CompletableFuture<Outcome<AddResult>> add = client.submit(Request.add(key, 1));
+      Awaitility.await().until(() -> ann.get(key).isPresent() && (one.hasLost || two.hasLost));
       Relay failed = one.hasLost ? one : two;
       Relay other = failed == one ? two : one;
       other.losesAnswers = false;
-      failed.close();
+      if (fault.equals("stops")) {
+        failed.close();
+      }
       assertThat(add.join().orElseThrow().sum()).isEqualTo(1);
-      assertThat(client.get("shop/once").orElseThrow().text()).isEqualTo("1");
+      assertThat(client.get(key).orElseThrow().text()).isEqualTo("1");
     }
   }
 
@@ -306,7 +312,6 @@ final class ClientWithTokenTest {
         CompletableFuture<Outcome<AddResult>> add = client.submit(Request.add(key, 1));
         Awaitility.await().until(() -> ann.get(key).isPresent() && relay.hasLost);
         token.set(nextToken);
-        relay.losesAnswers = false;
         relay.cut();
         assertThat(add.join()).isInstanceOf(Outcome.Unknown.class);
         token.set("bob");
@@ -425,6 +430,13 @@ final class ClientWithTokenTest {
   @Nested
   final class CallsThatTheClientNeverSends extends ExchangeRefusals {
     CallsThatTheClientNeverSends() {
+      super(cluster);
+    }
+  }
+
+  @Nested
+  final class InSpringBoot extends StarterWithToken {
+    InSpringBoot() {
       super(cluster);
     }
   }

@@ -6,8 +6,8 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** Passes connections on to a port of this machine, and can lose what comes back. */
 final class Relay implements AutoCloseable {
@@ -19,7 +19,7 @@ final class Relay implements AutoCloseable {
   volatile boolean hasLost;
 
   private final ServerSocket server = new ServerSocket(0, 100, HERE);
-  private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
+  private final Queue<Socket> sockets = new ArrayDeque<>();
 
   Relay(int port) throws IOException {
     Thread.startVirtualThread(() -> accept(port));
@@ -33,9 +33,9 @@ final class Relay implements AutoCloseable {
     try {
       while (true) {
         Socket client = server.accept();
-        sockets.add(client);
+        add(client);
         Socket target = new Socket(HERE, port);
-        sockets.add(target);
+        add(target);
         Thread.startVirtualThread(() -> copy(client, target, false));
         Thread.startVirtualThread(() -> copy(target, client, true));
       }
@@ -63,11 +63,16 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** Breaks the open connections. */
-  void cut() {
+  private synchronized void add(Socket socket) {
+    sockets.add(socket);
+  }
+
+  /** Breaks the open connections. New ones lose nothing. */
+  synchronized void cut() {
     for (Socket socket = sockets.poll(); socket != null; socket = sockets.poll()) {
       close(socket);
     }
+    losesAnswers = false;
   }
 
   @Override

@@ -1,0 +1,148 @@
+package dev.flotilla.spring;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.springframework.session.MapSession;
+import org.springframework.session.Session;
+
+/**
+ * A session of a {@link FlotillaSessionRepository}. It remembers what has changed since it was
+ * stored, so that a save keeps the changes of concurrent requests. Not thread-safe.
+ */
+public final class FlotillaSession implements Session {
+  private final Set<String> changedAttributes = new HashSet<>();
+  private MapSession content;
+
+  /** Null until the first save. */
+  private @Nullable String storedId;
+
+  private long revision;
+  private boolean changed;
+  private boolean intervalChanged;
+
+  /** A session that has not been stored. */
+  FlotillaSession(MapSession content) {
+    this.content = content;
+    this.changed = true;
+  }
+
+  FlotillaSession(MapSession content, long revision) {
+    this.content = content;
+    this.storedId = content.getId();
+    this.revision = revision;
+  }
+
+  MapSession content() {
+    return content;
+  }
+
+  @Nullable String storedId() {
+    return storedId;
+  }
+
+  /** Of the stored session that the content is based on. */
+  long revision() {
+    return revision;
+  }
+
+  boolean isChanged() {
+    return changed;
+  }
+
+  /** Applies this session's changes to a newer stored one, which becomes the content. */
+  void mergeInto(FlotillaSession newer) {
+    MapSession merged = newer.content;
+    merged.setId(getId());
+    for (String name : changedAttributes) {
+      merged.setAttribute(name, content.getAttribute(name)); // null removes it
+    }
+    if (intervalChanged) {
+      merged.setMaxInactiveInterval(getMaxInactiveInterval());
+    }
+    if (getLastAccessedTime().isAfter(merged.getLastAccessedTime())) {
+      merged.setLastAccessedTime(getLastAccessedTime());
+    }
+    content = merged;
+    revision = newer.revision;
+  }
+
+  void saved(long newRevision) {
+    storedId = getId();
+    revision = newRevision;
+    changed = false;
+    intervalChanged = false;
+    changedAttributes.clear();
+  }
+
+  @Override
+  public String getId() {
+    return content.getId();
+  }
+
+  @Override
+  public String changeSessionId() {
+    content.setId(UUID.randomUUID().toString());
+    changed = true;
+    return getId();
+  }
+
+  @Override
+  @SuppressWarnings("TypeParameterUnusedInFormals") // Spring Session's signature
+  public <T> @Nullable T getAttribute(String name) {
+    return content.getAttribute(name);
+  }
+
+  @Override
+  public Set<String> getAttributeNames() {
+    return content.getAttributeNames();
+  }
+
+  @Override
+  public void setAttribute(String name, @Nullable Object value) {
+    content.setAttribute(name, value);
+    changedAttributes.add(name);
+    changed = true;
+  }
+
+  @Override
+  public void removeAttribute(String name) {
+    setAttribute(name, null);
+  }
+
+  @Override
+  public Instant getCreationTime() {
+    return content.getCreationTime();
+  }
+
+  @Override
+  public void setLastAccessedTime(Instant time) {
+    content.setLastAccessedTime(time);
+    changed = true;
+  }
+
+  @Override
+  public Instant getLastAccessedTime() {
+    return content.getLastAccessedTime();
+  }
+
+  @Override
+  public void setMaxInactiveInterval(Duration interval) {
+    content.setMaxInactiveInterval(interval);
+    intervalChanged = true;
+    changed = true;
+  }
+
+  @Override
+  public Duration getMaxInactiveInterval() {
+    return content.getMaxInactiveInterval();
+  }
+
+  @Override
+  public boolean isExpired() {
+    return content.isExpired();
+  }
+}

@@ -1,0 +1,130 @@
+package dev.flotilla.spring;
+
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.Request;
+import dev.flotilla.client.StoredValue;
+import dev.flotilla.client.WriteResult;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.serializer.support.SerializationDelegate;
+import org.springframework.session.MapSession;
+import org.springframework.session.SessionRepository;
+
+/**
+ * Stores each HTTP session as one key that expires with it. Concurrent requests of a session keep
+ * each other's changes of different attributes. A session that was deleted, or has got another id,
+ * is not brought back by a request that still has it.
+ */
+public final class FlotillaSessionRepository implements SessionRepository<FlotillaSession> {
+  private static final Log LOG = LogFactory.getLog(FlotillaSessionRepository.class);
+  private static final int MAX_ATTEMPTS = 1_000;
+
+  /** An id comes from a cookie, so it may be too long for a key. */
+  private static final int MAX_ID_CHARS = 200;
+
+  private final FlotillaClient client;
+  private final String prefix;
+  private final Duration timeout;
+  private final SerializationDelegate format;
+
+  /**
+   * @param prefix of the keys, which end with the session's id
+   * @param timeout after which an unused session expires; negative = never
+   * @param format turns a {@link MapSession} into bytes and back
+   */
+  public FlotillaSessionRepository(
+      FlotillaClient client, String prefix, Duration timeout, SerializationDelegate format) {
+    this.client = client;
+    this.prefix = prefix;
+    this.timeout = timeout;
+    this.format = format;
+  }
+
+  @Override
+  public FlotillaSession createSession() {
+    MapSession content = new MapSession();
+    content.setMaxInactiveInterval(timeout);
+    return new FlotillaSession(content);
+  }
+
+  @Override
+  public void save(FlotillaSession session) {
+    // An attempt is repeated only if another request has saved the session since the last one.
+    for (int i = 0; i < MAX_ATTEMPTS; i++) {
+      if (!session.isChanged() || trySave(session)) {
+        return;
+      }
+      String storedId = session.storedId();
+      FlotillaSession newer = storedId == null ? null : findById(storedId);
+      if (newer == null) {
+        return;
+      }
+      session.mergeInto(newer);
+    }
+    throw new IllegalStateException("a session changes too often");
+  }
+
+  private boolean trySave(FlotillaSession session) {
+    String storedId = session.storedId();
+    Request.Put put = write(session);
+    Optional<WriteResult> written;
+    if (session.getId().equals(storedId)) {
+      written = client.execute(put.ifRevision(session.revision()));
+    } else if (storedId == null
+        // The old id ends first: after a failure in between, it must not be the one that works.
+        || client
+            .execute(Request.delete(prefix + storedId).ifRevision(session.revision()))
+            .isPresent()) {
+      written = Optional.of(client.execute(put));
+    } else {
+      written = Optional.empty();
+    }
+    written.ifPresent(result -> session.saved(result.revision()));
+    return written.isPresent();
+  }
+
+  private Request.Put write(FlotillaSession session) {
+    try {
+      Request.Put put =
+          Request.put(prefix + session.getId(), format.serializeToByteArray(session.content()));
+      Duration interval = session.getMaxInactiveInterval();
+      return interval.isNegative() ? put : put.ttl(interval.plusMillis(1));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public @Nullable FlotillaSession findById(String id) {
+    return id.length() > MAX_ID_CHARS
+        ? null
+        : client
+            .get(prefix + id)
+            .flatMap(this::read)
+            .filter(found -> !found.isExpired())
+            .orElse(null);
+  }
+
+  /** Empty for a session that another version of the application wrote in another form. */
+  private Optional<FlotillaSession> read(StoredValue stored) {
+    try {
+      MapSession content = (MapSession) format.deserializeFromByteArray(stored.bytes());
+      return Optional.of(new FlotillaSession(content, stored.revision()));
+    } catch (IOException | RuntimeException | LinkageError e) {
+      LOG.warn("A session cannot be read and counts as expired: " + e);
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public void deleteById(String id) {
+    if (id.length() <= MAX_ID_CHARS) {
+      client.delete(prefix + id);
+    }
+  }
+}
