@@ -47,11 +47,6 @@ final class RouteCall<A extends GroupAnswer> {
   /** Replaces both intervals above for a long poll, which is expected to wait. */
   private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
 
-  /** Limits of the pause between two attempts while a slot moves. */
-  private static final long MIN_MOVE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-
-  private static final long MAX_MOVE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
   private final Router router;
   private final GroupRequest<A> request;
   private final ByteString body;
@@ -256,10 +251,10 @@ final class RouteCall<A extends GroupAnswer> {
     A result = decode(group, reply);
     if (result instanceof KvAnswer.Failed failed && failed.code() == FailureCode.WRONG_SHARD) {
       router.events.redirected(group.id);
-      awaitMove(sent, RetryReason.WRONG_SHARD);
+      awaitHandover(sent, RetryReason.WRONG_SHARD);
     } else if (result instanceof KvAnswer.Failed failed
         && failed.code() == FailureCode.SLOT_MOVING) {
-      awaitMove(sent, RetryReason.SLOT_MOVING);
+      awaitHandover(sent, RetryReason.SLOT_MOVING);
     } else if (certainlyExpiredUnapplied(result)) {
       fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
     } else {
@@ -329,15 +324,15 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- retrying ----
 
-  /** The group does not serve the slot. Tries until some group does, or until the deadline. */
-  private void awaitMove(int sent, RetryReason reason) {
+  /** The slot or the leadership changes hands. Tries until that is done, or until the deadline. */
+  private void awaitHandover(int sent, RetryReason reason) {
     int now;
     boolean waits;
     synchronized (this) {
       if (done || step != sent) {
         return;
       }
-      waits = maybeApplied || request.waitsForMove();
+      waits = maybeApplied || request.waitsForMove() || reason == RetryReason.REDIRECTED;
       now = ++step;
       inFlight = false;
       target = null;
@@ -354,10 +349,7 @@ final class RouteCall<A extends GroupAnswer> {
       proceed(now, false);
       return;
     }
-    // In proportion to the wait so far: a short move adds little, and a stuck one causes little
-    // load.
-    long pauseNanos =
-        Math.clamp((router.now() - startNanos) / 8, MIN_MOVE_PAUSE_NANOS, MAX_MOVE_PAUSE_NANOS);
+    long pauseNanos = RetryPolicy.handoverPauseNanos(router.now() - startNanos);
     // An attempt just before the deadline would only turn a certain outcome into an unknown one.
     if (deadlineNanos - router.now() > 2 * pauseNanos) {
       router.timer.after(pauseNanos, () -> proceed(now, false));
@@ -508,6 +500,10 @@ final class RouteCall<A extends GroupAnswer> {
       }
       last = lastReason == null ? RetryReason.OVERLOADED : lastReason;
       detail = lastDetail;
+    }
+    if (last == RetryReason.REDIRECTED) {
+      awaitHandover(atStep, last); // a leader refuses writes while its successor catches up
+      return;
     }
     if (last == RetryReason.NODE_LOST) {
       router.unreachable(); // stale reads, such as those of watches, never ask the finder

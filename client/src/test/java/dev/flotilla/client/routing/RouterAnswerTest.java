@@ -209,6 +209,28 @@ final class RouterAnswerTest extends RouterScene {
     assertThat(answers).allMatch(answer -> answer.join() instanceof KvAnswer.Written);
   }
 
+  /** A leader that hands over refuses writes, but answers the reads that look for the leader. */
+  @Test
+  void aSlowTransferOfLeadershipFailsNoWriteBeforeItsDeadline() {
+    router = router(RouterOptions.defaults().withRetries(16, 10));
+    warmUp(1, 3);
+    for (int i = 0; i < 2_000; i++) {
+      nodes.script(1, FakeNodes.refused(ErrorCode.ERROR_CODE_NOT_LEADER, null));
+    }
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      answers.add(put("k" + i));
+    }
+    time.pass(Duration.ofSeconds(2));
+    assertThat(answers).noneMatch(CompletableFuture::isDone);
+    assertThat(nodes.asked).as("the pauses grow").hasSizeLessThan(20 * 45);
+
+    nodes.lead(GROUP, 2, 4);
+    nodes.believe(1, new Leader(2, 4));
+    time.pass(Duration.ofMillis(500));
+    assertThat(answers).allMatch(answer -> answer.getNow(null) instanceof KvAnswer.Written);
+  }
+
   @Test
   void aWrongShardIsAskedAgainForASlotMayBeOnItsWay() {
     warmUp(1, 3);
