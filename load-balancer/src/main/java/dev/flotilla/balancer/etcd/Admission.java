@@ -26,6 +26,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -77,32 +78,17 @@ public final class Admission implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    AccessRules rules = gate.access().rules();
-    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    // A port with TLS requires a certificate. With authentication enabled, a token is accepted
-    // instead.
-    if (rules.isOpen() && !CertificateCheck.isCaller(session)) {
-      String advice = "show a client certificate, as with --cert and --key";
-      return refuse(call, Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException());
-    }
-    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
-    Level needed = MethodLevels.of(method);
-    if (!rules.isKnown() && needed != Level.ANYONE) {
-      return refuse(call, EtcdErrors.noLeader());
-    }
-    String token = rules.isOpen() || needed == Level.ANYONE ? null : token(headers);
-    Optional<Principal> principal =
-        token != null
-            ? gate.access().identify(rules, token)
-            : Optional.ofNullable(CertificateCheck.principal(session));
-    Caller caller = gate.connect(name(call), principal.orElse(null));
-    boolean unknownToken = token != null && principal.isEmpty();
-    StatusRuntimeException denial = denial(caller, unknownToken, method);
-    RequestKind kind = waits(method) ? RequestKind.WAITING : RequestKind.OPERATION;
-    Permit permit = denial == null ? gate.enter(caller, kind) : null;
-    if (permit == null) {
-      gate.disconnect(caller);
-      return refuse(call, denial == null ? REFUSED.asRuntimeException() : denial);
+    Permit permit;
+    try {
+      permit =
+          admit(
+              call.getMethodDescriptor(),
+              call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+              address(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
+              token(headers));
+    } catch (StatusRuntimeException refusal) {
+      call.close(refusal.getStatus(), new Metadata());
+      return new ServerCall.Listener<>() {};
     }
     try {
       Context context = context(Context.current(), permit, headers.get(HAS_LEADER));
@@ -111,6 +97,46 @@ public final class Admission implements ServerInterceptor {
       end(permit); // no listener exists yet to release the permit
       throw e;
     }
+  }
+
+  /**
+   * Admits a call. Call {@link #end} once when it is over.
+   *
+   * @param session null = a port without TLS
+   * @param sentToken null = none
+   * @throws StatusRuntimeException the refusal
+   */
+  public Permit admit(
+      MethodDescriptor<?, ?> method,
+      @Nullable SSLSession session,
+      String address,
+      @Nullable String sentToken) {
+    AccessRules rules = gate.access().rules();
+    // A port with TLS requires a certificate. With authentication enabled, a token is accepted
+    // instead.
+    if (rules.isOpen() && !CertificateCheck.isCaller(session)) {
+      String advice = "show a client certificate, as with --cert and --key";
+      throw Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException();
+    }
+    Level needed = MethodLevels.of(method);
+    if (!rules.isKnown() && needed != Level.ANYONE) {
+      throw EtcdErrors.noLeader();
+    }
+    String token = rules.isOpen() || needed == Level.ANYONE ? null : sentToken;
+    Optional<Principal> principal =
+        token != null
+            ? gate.access().identify(rules, token)
+            : Optional.ofNullable(CertificateCheck.principal(session));
+    Caller caller = gate.connect(address, principal.orElse(null));
+    boolean unknownToken = token != null && principal.isEmpty();
+    StatusRuntimeException denial = denial(caller, unknownToken, method);
+    RequestKind kind = waits(method) ? RequestKind.WAITING : RequestKind.OPERATION;
+    Permit permit = denial == null ? gate.enter(caller, kind) : null;
+    if (permit == null) {
+      gate.disconnect(caller);
+      throw denial == null ? REFUSED.asRuntimeException() : denial;
+    }
+    return permit;
   }
 
   /** Why the caller may not call the method; null = it may. */
@@ -133,7 +159,7 @@ public final class Admission implements ServerInterceptor {
     return EtcdErrors.permissionDenied();
   }
 
-  private void end(Permit permit) {
+  public void end(Permit permit) {
     permit.close();
     gate.disconnect(permit.caller());
   }
@@ -142,12 +168,6 @@ public final class Admission implements ServerInterceptor {
   public static Context context(Context parent, Permit permit, @Nullable String hasLeader) {
     Context admitted = parent.withValue(PERMIT, permit);
     return "true".equals(hasLeader) ? admitted.withValue(NEEDS_LEADER, true) : admitted;
-  }
-
-  private static <Q> ServerCall.Listener<Q> refuse(
-      ServerCall<Q, ?> call, StatusRuntimeException reason) {
-    call.close(reason.getStatus(), new Metadata());
-    return new ServerCall.Listener<>() {};
   }
 
   private static @Nullable String token(Metadata headers) {
@@ -160,9 +180,9 @@ public final class Admission implements ServerInterceptor {
     return WAITING.contains(method.getFullMethodName());
   }
 
-  private static String name(ServerCall<?, ?> call) {
-    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
-            instanceof InetSocketAddress address
+  /** The name of a caller that connects from there. */
+  public static String address(@Nullable SocketAddress remote) {
+    return remote instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress()
         : "unknown";
   }

@@ -17,6 +17,8 @@ import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.PutResponse;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RaiseRevision;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
@@ -29,12 +31,37 @@ import java.util.function.Predicate;
 record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim space) {
 
   void addTo(MethodTable methods) {
-    methods.unary(KVGrpc.getRangeMethod(), (range, call) -> RangeCall.read(store, call, range));
+    methods.unary(KVGrpc.getRangeMethod(), this::range);
     methods.unary(KVGrpc.getPutMethod(), this::put);
     methods.unary(KVGrpc.getDeleteRangeMethod(), this::deleteRange);
     methods.unary(KVGrpc.getTxnMethod(), this::txn);
     methods.unary(KVGrpc.getCompactMethod(), this::compact);
     methods.unary(MigrationGrpc.getRaiseRevisionMethod(), this::raiseRevision);
+  }
+
+  /** The frequent methods. The answer for a range of several keys has no limit of its own. */
+  List<SmallCall.Method<?>> smallMethods() {
+    return List.of(
+        new SmallCall.Method<>(
+            KVGrpc.getRangeMethod(),
+            RangeRequest.parser(),
+            range -> range.getRangeEnd().isEmpty(),
+            this::range),
+        new SmallCall.Method<>(KVGrpc.getPutMethod(), PutRequest.parser(), _ -> true, this::put),
+        new SmallCall.Method<>(
+            KVGrpc.getTxnMethod(),
+            TxnRequest.parser(),
+            txn -> !anyOperation(txn, EtcdKv::hasRangeEnd),
+            this::txn));
+  }
+
+  private static boolean hasRangeEnd(RequestOp operation) {
+    return !operation.getRequestRange().getRangeEnd().isEmpty()
+        || !operation.getRequestDeleteRange().getRangeEnd().isEmpty();
+  }
+
+  private CompletableFuture<RangeResponse> range(RangeRequest request, EtcdCall call) {
+    return RangeCall.read(store, call, request);
   }
 
   private CompletableFuture<PutResponse> put(PutRequest request, EtcdCall call) {

@@ -40,6 +40,7 @@ public final class EtcdServices implements AutoCloseable {
   private final LockQueues queues;
   private final SnapshotCalls snapshots;
   private final List<ServerServiceDefinition> definitions;
+  private final List<SmallCall.Method<?>> smallMethods;
 
   /**
    * @param clusterId hashed into the numeric cluster id that clients see
@@ -68,7 +69,9 @@ public final class EtcdServices implements AutoCloseable {
     this.maintenance = new EtcdMaintenance(store, cluster, space);
     this.snapshots = new SnapshotCalls(store, host, clusterId);
     MethodTable methods = new MethodTable();
-    new EtcdKv(store, calls.feed, host, space).addTo(methods);
+    EtcdKv kv = new EtcdKv(store, calls.feed, host, space);
+    kv.addTo(methods);
+    this.smallMethods = kv.smallMethods();
     methods.stream(WatchGrpc.getWatchMethod(), client -> watch(client, network));
     new EtcdLease(calls).addTo(methods);
     new EtcdLocks(queues).addTo(methods);
@@ -109,6 +112,11 @@ public final class EtcdServices implements AutoCloseable {
 
   public List<ServerServiceDefinition> definitions() {
     return definitions;
+  }
+
+  /** The methods among the definitions whose small calls can run without gRPC. */
+  public List<SmallCall.Method<?>> smallMethods() {
+    return smallMethods;
   }
 
   /**

@@ -79,10 +79,14 @@ public final class EtcdServer implements AutoCloseable {
     // Prefers HTTP/1.1: gRPC clients offer only HTTP/2, and clients that offer both (curl) send
     // JSON.
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1", "h2");
+    Admission admission = new Admission(gate);
+    CallHead.Reader heads = new CallHead.Reader(etcd.smallMethods(), gate.access());
+    FirstBytes.FrameListener direct =
+        (grpc, channel) -> DirectCalls.install(grpc, channel, heads, admission);
     NettyServerBuilder builder =
         network
             .serverBuilder(new InetSocketAddress(options.host(), options.port()))
-            .protocolNegotiator(FirstBytes.negotiator(http, tls))
+            .protocolNegotiator(FirstBytes.negotiator(http, direct, tls))
             .handshakeTimeout(FIRST_BYTES_SECONDS, TimeUnit.SECONDS)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             // No compression, as in etcd: a megabyte of gzip keeps an event loop busy for seconds.
@@ -92,7 +96,7 @@ public final class EtcdServer implements AutoCloseable {
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
-            .intercept(new Admission(gate))
+            .intercept(admission)
             .intercept(new AwaitJwtKeys(gate.access(), network));
     services.stream().map(SmallRequests::limit).forEach(builder::addService);
     try {

@@ -30,19 +30,29 @@ final class FirstBytes extends ByteToMessageDecoder {
   private static final ByteBuf PREFACE =
       Unpooled.unreleasableBuffer(Http2CodecUtil.connectionPrefaceBuf());
 
+  /** Joins a gRPC connection before its first frame. */
+  @FunctionalInterface
+  interface FrameListener {
+    /** Returns a handler to put before gRPC's. */
+    ChannelHandler install(GrpcHttp2ConnectionHandler grpc, Channel channel);
+  }
+
   private final GrpcHttp2ConnectionHandler grpc;
   private final ChannelHandler grpcNegotiation;
   private final HttpConnections http;
+  private final FrameListener frames;
   private final @Nullable SslContext tls;
 
   private FirstBytes(
       GrpcHttp2ConnectionHandler grpc,
       ChannelHandler grpcNegotiation,
       HttpConnections http,
+      FrameListener frames,
       @Nullable SslContext tls) {
     this.grpc = grpc;
     this.grpcNegotiation = grpcNegotiation;
     this.http = http;
+    this.frames = frames;
     this.tls = tls;
   }
 
@@ -50,7 +60,7 @@ final class FirstBytes extends ByteToMessageDecoder {
    * @param tls null = plain text
    */
   static InternalProtocolNegotiator.ProtocolNegotiator negotiator(
-      HttpConnections http, @Nullable SslContext tls) {
+      HttpConnections http, FrameListener frames, @Nullable SslContext tls) {
     InternalProtocolNegotiator.ProtocolNegotiator plaintext =
         InternalProtocolNegotiators.serverPlaintext();
     return new InternalProtocolNegotiator.ProtocolNegotiator() {
@@ -61,7 +71,7 @@ final class FirstBytes extends ByteToMessageDecoder {
 
       @Override
       public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-        return new FirstBytes(grpc, plaintext.newHandler(grpc), http, tls);
+        return new FirstBytes(grpc, plaintext.newHandler(grpc), http, frames, tls);
       }
 
       @Override
@@ -91,6 +101,7 @@ final class FirstBytes extends ByteToMessageDecoder {
       context.close();
     } else if (count == PREFACE.readableBytes()) {
       pipeline.addAfter(context.name(), null, grpcNegotiation);
+      pipeline.addAfter(context.name(), null, frames.install(grpc, context.channel()));
       context.fireUserEventTriggered(
           InternalProtocolNegotiationEvent.withAttributes(
               InternalProtocolNegotiationEvent.getDefault(), attributes(context.channel())));

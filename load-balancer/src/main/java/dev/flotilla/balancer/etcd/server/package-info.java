@@ -3,6 +3,10 @@
  * protocols: a connection that begins with HTTP/2's preface is gRPC, any other is HTTP/1.1 with
  * JSON. JSON requests are translated and executed by the same services.
  *
+ * <p>A put, a read of one key and a transaction on single keys do not become gRPC calls if they are
+ * small and arrive whole: {@code DirectCalls} answers them from their HTTP/2 frames, with the same
+ * gate and handlers. For a read this saves about a quarter of the balancer's processor time.
+ *
  * <p>Differences from etcd's JSON gateway, all on purpose:
  *
  * <ul>

@@ -1,0 +1,79 @@
+package dev.flotilla.balancer.etcd;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import dev.flotilla.balancer.gate.Permit;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** A parsed request with one answer of limited size. It needs no gRPC call or context to run. */
+public final class SmallCall {
+  private final Function<EtcdCall, CompletableFuture<? extends MessageLite>> handler;
+
+  private SmallCall(Function<EtcdCall, CompletableFuture<? extends MessageLite>> handler) {
+    this.handler = handler;
+  }
+
+  /**
+   * Executes the request.
+   *
+   * @param deadline null = the router's default
+   * @param done gets the answer and OK, or null and the error; called on any thread
+   */
+  public void execute(
+      Permit permit,
+      @Nullable Deadline deadline,
+      boolean needsLeader,
+      BiConsumer<@Nullable MessageLite, Status> done) {
+    CompletableFuture<? extends MessageLite> answered;
+    try {
+      answered = handler.apply(new EtcdCall(permit, deadline, needsLeader));
+    } catch (RuntimeException e) {
+      answered = CompletableFuture.failedFuture(e);
+    }
+    var _ =
+        answered.whenComplete((answer, error) ->
+            done.accept(answer, error == null ? Status.OK : EtcdErrors.statusOf(error)));
+  }
+
+  /** A method whose requests may be small calls. */
+  public static final class Method<Q extends MessageLite> {
+    private final MethodDescriptor<Q, ?> descriptor;
+    private final Parser<Q> parser;
+    private final Predicate<Q> small;
+    private final MethodTable.UnaryHandler<Q, ? extends MessageLite> handler;
+
+    <A extends MessageLite> Method(
+        MethodDescriptor<Q, A> descriptor,
+        Parser<Q> parser,
+        Predicate<Q> small,
+        MethodTable.UnaryHandler<Q, A> handler) {
+      this.descriptor = descriptor;
+      this.parser = parser;
+      this.small = small;
+      this.handler = handler;
+    }
+
+    public MethodDescriptor<?, ?> descriptor() {
+      return descriptor;
+    }
+
+    /** Null if the request is malformed, or its answer may be large. Does not keep the buffer. */
+    public @Nullable SmallCall parse(ByteBuffer message) {
+      try {
+        Q request = parser.parseFrom(message);
+        return small.test(request) ? new SmallCall(call -> handler.answer(request, call)) : null;
+      } catch (InvalidProtocolBufferException e) {
+        return null;
+      }
+    }
+  }
+}

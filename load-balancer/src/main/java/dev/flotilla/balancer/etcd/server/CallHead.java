@@ -1,0 +1,103 @@
+package dev.flotilla.balancer.etcd.server;
+
+import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.etcd.SmallCall;
+import io.grpc.Deadline;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** What the headers of a call say, if {@link DirectCalls} can answer it. */
+record CallHead(
+    SmallCall.Method<?> method,
+    @Nullable String token,
+    @Nullable Deadline deadline,
+    boolean needsLeader) {
+
+  /** Reads the headers of ordinary calls. Whatever is unusual or wrong is left to gRPC. */
+  static final class Reader {
+    private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
+    private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
+    private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
+    private static final AsciiString TOKEN = AsciiString.cached("token");
+    private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
+    private static final int MAX_TIMEOUT_DIGITS = 8;
+
+    private final Map<AsciiString, SmallCall.Method<?>> byPath = new HashMap<>();
+    private final AccessControl access;
+
+    Reader(List<SmallCall.Method<?>> methods, AccessControl access) {
+      this.access = access;
+      for (SmallCall.Method<?> method : methods) {
+        byPath.put(new AsciiString("/" + method.descriptor().getFullMethodName()), method);
+      }
+    }
+
+    /** Null = the call is for gRPC. */
+    @Nullable CallHead read(Http2Headers headers) {
+      CharSequence path = headers.path();
+      SmallCall.Method<?> method = path == null ? null : byPath.get(AsciiString.of(path));
+      if (method == null || !isOrdinary(headers)) {
+        return null;
+      }
+      CharSequence timeout = headers.get(TIMEOUT);
+      Deadline deadline = timeout == null ? null : deadline(timeout);
+      String token = token(headers);
+      boolean awaitsKeys =
+          token != null && !access.rules().isOpen() && access.awaitKeys(token) != null;
+      if (awaitsKeys || (timeout != null && deadline == null)) {
+        return null;
+      }
+      return new CallHead(
+          method, token, deadline, AsciiString.contentEquals("true", headers.get(HAS_LEADER)));
+    }
+
+    private static boolean isOrdinary(Http2Headers headers) {
+      CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+      CharSequence encoding = headers.get(ENCODING);
+      return HttpMethod.POST.asciiName().contentEquals(headers.method())
+          && (GrpcFrames.CONTENT_TYPE.contentEquals(type) || GRPC_PROTO.contentEquals(type))
+          && (encoding == null || AsciiString.contentEquals("identity", encoding))
+          && headers.get(HttpHeaderNames.CONNECTION) == null;
+    }
+
+    private static @Nullable String token(Http2Headers headers) {
+      CharSequence token = headers.get(TOKEN);
+      CharSequence sent = token == null ? headers.get(HttpHeaderNames.AUTHORIZATION) : token;
+      return sent == null ? null : sent.toString();
+    }
+
+    /** Parses up to eight digits and a unit; null if the text is anything else, or zero. */
+    private static @Nullable Deadline deadline(CharSequence timeout) {
+      int digits = timeout.length() - 1;
+      if (digits < 1 || digits > MAX_TIMEOUT_DIGITS) {
+        return null;
+      }
+      long amount = 0;
+      for (int i = 0; i < digits; i++) {
+        char digit = timeout.charAt(i);
+        if (digit < '0' || digit > '9') {
+          return null;
+        }
+        amount = 10 * amount + (digit - '0');
+      }
+      TimeUnit unit =
+          switch (timeout.charAt(digits)) {
+            case 'n' -> TimeUnit.NANOSECONDS;
+            case 'u' -> TimeUnit.MICROSECONDS;
+            case 'm' -> TimeUnit.MILLISECONDS;
+            case 'S' -> TimeUnit.SECONDS;
+            case 'M' -> TimeUnit.MINUTES;
+            case 'H' -> TimeUnit.HOURS;
+            default -> null;
+          };
+      return unit == null || amount == 0 ? null : Deadline.after(amount, unit);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package dev.flotilla.balancer.etcd.server;
+
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2ConnectionEncoder;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
+import io.netty.util.AsciiString;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/** gRPC's format for a call with one request and one answer. Runs on the connection's loop. */
+final class GrpcFrames {
+  static final AsciiString CONTENT_TYPE = AsciiString.cached("application/grpc");
+
+  /** Before each message: whether it is compressed, and its length. */
+  private static final int PREFIX_BYTES = 5;
+
+  private static final AsciiString STATUS = AsciiString.cached("grpc-status");
+  private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");
+  private static final Http2Headers HEAD =
+      ReadOnlyHttp2Headers.serverHeaders(
+          false, HttpResponseStatus.OK.codeAsText(), HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE);
+  private static final Http2Headers OK =
+      ReadOnlyHttp2Headers.trailers(false, STATUS, AsciiString.cached("0"));
+
+  private final Http2ConnectionEncoder encoder;
+  private final Channel channel;
+  private boolean flushDue;
+
+  GrpcFrames(Http2ConnectionEncoder encoder, Channel channel) {
+    this.encoder = encoder;
+    this.channel = channel;
+  }
+
+  /** Whether the data is exactly one message that is not compressed. */
+  static boolean isOneMessage(ByteBuf data) {
+    int start = data.readerIndex();
+    return data.readableBytes() >= PREFIX_BYTES
+        && data.getByte(start) == 0
+        && data.getInt(start + 1) == data.readableBytes() - PREFIX_BYTES;
+  }
+
+  static ByteBuffer message(ByteBuf data) {
+    return data.nioBuffer(data.readerIndex() + PREFIX_BYTES, data.readableBytes() - PREFIX_BYTES);
+  }
+
+  /**
+   * Ends a call. All answers of one turn of the event loop share a system call.
+   *
+   * @param answer null = the call has failed with the status
+   */
+  ChannelFuture write(
+      ChannelHandlerContext context, int stream, @Nullable MessageLite answer, Status status) {
+    if (answer != null) {
+      encoder.writeHeaders(context, stream, HEAD, 0, false, context.newPromise());
+      encoder.writeData(context, stream, withPrefix(answer), 0, false, context.newPromise());
+    }
+    Http2Headers last = answer == null ? failure(status) : OK;
+    ChannelFuture written =
+        encoder.writeHeaders(context, stream, last, 0, true, context.newPromise());
+    if (!flushDue) {
+      flushDue = true;
+      channel.eventLoop().execute(this::flush);
+    }
+    return written;
+  }
+
+  private void flush() {
+    flushDue = false;
+    channel.flush();
+  }
+
+  private static ByteBuf withPrefix(MessageLite message) {
+    int size = message.getSerializedSize();
+    byte[] bytes = new byte[PREFIX_BYTES + size];
+    try {
+      message.writeTo(CodedOutputStream.newInstance(bytes, PREFIX_BYTES, size));
+    } catch (IOException e) {
+      throw new UncheckedIOException("a message is larger than its size", e);
+    }
+    return Unpooled.wrappedBuffer(bytes).setInt(1, size);
+  }
+
+  private static Http2Headers failure(Status status) {
+    Http2Headers headers =
+        new DefaultHttp2Headers().add(HEAD).addInt(STATUS, status.getCode().value());
+    String text = status.getDescription();
+    return text == null ? headers : headers.add(MESSAGE, percentEncoded(text));
+  }
+
+  private static String percentEncoded(String text) {
+    StringBuilder encoded = new StringBuilder();
+    for (byte each : text.getBytes(StandardCharsets.UTF_8)) {
+      if (each >= ' ' && each < '~' && each != '%') {
+        encoded.append((char) each);
+      } else {
+        HexFormat.of().withUpperCase().toHexDigits(encoded.append('%'), each);
+      }
+    }
+    return encoded.toString();
+  }
+}
