@@ -71,7 +71,7 @@ final class KvState extends ReplicatedState {
   long replaceDataRecord(byte[] key, @Nullable DataRecord before, byte @Nullable [] after) {
     long change = replace(key, before == null ? null : before.bytes(), after);
     if (before == null && after != null) {
-      staged().put(KeyCodec.ordered(key), EMPTY);
+      staged().putNew(KeyCodec.ordered(key), EMPTY);
     } else if (before != null && after == null) {
       staged().delete(KeyCodec.ordered(key));
     }

@@ -67,7 +67,7 @@ public interface KvEngine extends AutoCloseable {
 
   /** May be called from any thread. */
   default Usage usage() {
-    return new Usage(0, false, 0);
+    return new Usage(0, false, 0, Traffic.NONE);
   }
 
   /**
@@ -75,7 +75,19 @@ public interface KvEngine extends AutoCloseable {
    * @param reclaiming whether the work of {@link #reclaimSpace} is unfinished
    * @param readSteps records and deletion markers that reads have passed since the start
    */
-  record Usage(long diskBytes, boolean reclaiming, long readSteps) {}
+  record Usage(long diskBytes, boolean reclaiming, long readSteps, Traffic traffic) {}
+
+  /**
+   * What writes have cost since the content was opened or installed.
+   *
+   * @param receivedBytes of the records that were written to the store on disk
+   * @param writtenBytes of the tables that flushes and compactions have made of them. The ratio of
+   *     the two is the write amplification
+   * @param stalls writes that had to wait for a flush or a compaction
+   */
+  record Traffic(long receivedBytes, long writtenBytes, long stalls) {
+    static final Traffic NONE = new Traffic(0, 0, 0);
+  }
 
   /** Applies all operations atomically. */
   void write(KvWrites writes);
@@ -127,5 +139,10 @@ public interface KvEngine extends AutoCloseable {
      * called repeatedly, with the same result.
      */
     void replay(BiConsumer<byte[], byte[]> sink);
+
+    /** The size of the records that are known to replace no other, and so make no garbage. */
+    default long newBytes() {
+      return 0;
+    }
   }
 }

@@ -11,6 +11,7 @@ import org.rocksdb.BloomFilter;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -29,18 +30,35 @@ import org.rocksdb.WriteOptions;
 final class RocksDatabase implements AutoCloseable {
   private static final int BLOOM_BITS_PER_KEY = 10;
 
-  private static final double MEMTABLE_BLOOM_RATIO = 0.05;
+  /**
+   * A memtable allocates its filter and its first block at once, so both are small: a node may have
+   * hundreds of memtables.
+   */
+  private static final int MEMTABLE_BLOOM_BYTES = 128 << 10;
+
+  private static final int MEMTABLE_BLOCK_BYTES = 64 << 10;
 
   private static final int LEVELS = 7;
 
   /**
-   * Number of level-0 files that triggers a compaction into level 1. Twice the default: most of a
-   * compaction's cost is level 1, and few reads reach RocksDB behind {@link WriteBackEngine}.
+   * By the replica's turn, the number of level-0 files that starts a compaction. The replicas of a
+   * group flush at the same points of their log, so with one number all would compact at once.
+   * These have no common divisor. They are three times the default, because a compaction rewrites
+   * the next level however little it brings.
    */
-  private static final int LEVEL_0_COMPACTION = 8;
+  private static final List<Integer> LEVEL_0_COMPACTION = List.of(13, 11, 16, 9, 17);
 
   /** Number of level-0 files at which writes stop until a compaction ends. */
-  private static final int LEVEL_0_STOP = 36;
+  private static final int LEVEL_0_STOP = 48;
+
+  /** Largest size of the level below level 0; about what level 0 brings in one compaction. */
+  private static final long BASE_LEVEL_BYTES = 256L << 20;
+
+  /** Size of a table in the upper two levels. It doubles with each further one. */
+  private static final long TABLE_BYTES = 16L << 20;
+
+  /** Enough for a group of more than 100 GB. Opening a table again costs several reads. */
+  private static final int MAX_OPEN_TABLES = 4_096;
 
   private static final long BYTES_PER_SYNC = 512 << 10;
 
@@ -53,11 +71,11 @@ final class RocksDatabase implements AutoCloseable {
   final FlushOptions flushOptions;
   final RocksDbReclaimer reclaimer;
 
-  private RocksDatabase(Path folder, boolean create, RocksDbResources resources)
+  private RocksDatabase(Path folder, boolean create, RocksDbResources resources, int turn)
       throws RocksDBException {
     boolean opened = false;
     try {
-      Options options = options(resources).setCreateIfMissing(create).setErrorIfExists(create);
+      Options options = options(resources, turn).setCreateIfMissing(create).setErrorIfExists(create);
       db = opened(RocksDB.open(options, folder.toString()));
       readOptions = opened(new ReadOptions());
       // Writes must not block inside RocksDB: after a flush failed because the disk is full, a
@@ -75,17 +93,17 @@ final class RocksDatabase implements AutoCloseable {
     }
   }
 
-  static RocksDatabase create(Path folder, RocksDbResources resources) throws RocksDBException {
-    return new RocksDatabase(folder, true, resources);
+  static RocksDatabase create(Path folder, RocksDbResources resources, int turn) throws RocksDBException {
+    return new RocksDatabase(folder, true, resources, turn);
   }
 
   /**
    * Opens an existing database only. An empty database in place of a lost one would drop
    * acknowledged writes.
    */
-  static RocksDatabase openExisting(Path folder, RocksDbResources resources)
+  static RocksDatabase openExisting(Path folder, RocksDbResources resources, int turn)
       throws RocksDBException {
-    return new RocksDatabase(folder, false, resources);
+    return new RocksDatabase(folder, false, resources, turn);
   }
 
   void checkpoint(Path folder) throws RocksDBException {
@@ -105,32 +123,47 @@ final class RocksDatabase implements AutoCloseable {
     }
   }
 
-  private Options options(RocksDbResources resources) {
-    BlockBasedTableConfig table =
-        new BlockBasedTableConfig()
-            .setBlockCache(resources.cache())
-            .setFilterPolicy(opened(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
-            .setCacheIndexAndFilterBlocks(true)
-            .setCacheIndexAndFilterBlocksWithHighPriority(true)
-            .setPinL0FilterAndIndexBlocksInCache(true);
+  /**
+   * Indexes and filters are in the cache, so that its limit covers them. They come in partitions of
+   * one block: if they outgrow the cache, a read costs two more blocks and not a table's whole
+   * index.
+   */
+  private BlockBasedTableConfig tables(RocksDbResources resources) {
+    return new BlockBasedTableConfig()
+        .setBlockCache(resources.cache())
+        .setFilterPolicy(opened(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
+        .setPartitionFilters(true)
+        .setIndexType(IndexType.kTwoLevelIndexSearch)
+        // Stores differences, which makes an index about half as large.
+        .setIndexBlockRestartInterval(4)
+        .setCacheIndexAndFilterBlocks(true)
+        .setCacheIndexAndFilterBlocksWithHighPriority(true)
+        .setPinTopLevelIndexAndFilter(true);
+  }
+
+  private Options options(RocksDbResources resources, int turn) {
+    long memtableBytes = resources.options().memtableBytesPerEngine();
     return opened(new Options())
         .setEnv(resources.env())
         .setWriteBufferManager(resources.writeBufferManager())
-        .setWriteBufferSize(resources.options().memtableBytesPerEngine())
+        .setWriteBufferSize(memtableBytes)
+        .setArenaBlockSize(MEMTABLE_BLOCK_BYTES)
         .setMaxWriteBufferNumber(3)
-        // Many reads are for sessions that do not exist; the filter saves a search in the memtable.
+        // Most reads are for keys that it does not have; the filter saves a search in the memtable.
         .setMemtableWholeKeyFiltering(true)
-        .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
+        .setMemtablePrefixBloomSizeRatio(Math.min(0.05, (double) MEMTABLE_BLOOM_BYTES / memtableBytes))
         .setNumLevels(LEVELS)
-        .setTableFormatConfig(table)
+        .setTableFormatConfig(tables(resources))
         .setCompressionPerLevel(compression())
-        .setLevel0FileNumCompactionTrigger(LEVEL_0_COMPACTION)
-        .setTargetFileSizeBase(16L << 20)
-        .setMaxBytesForLevelBase(64L << 20)
+        .setLevel0FileNumCompactionTrigger(LEVEL_0_COMPACTION.get(turn % LEVEL_0_COMPACTION.size()))
+        .setTargetFileSizeBase(TABLE_BYTES)
+        .setTargetFileSizeMultiplier(2)
+        .setMaxBytesForLevelBase(BASE_LEVEL_BYTES)
         .setMaxBackgroundJobs(
             resources.options().flushThreads() + resources.options().compactionThreads())
         .setMaxSubcompactions(resources.options().compactionThreads())
-        .setMaxOpenFiles(256)
+        .setMaxOpenFiles(MAX_OPEN_TABLES)
+        .setMaxFileOpeningThreads(2)
         // Syncs in small steps: syncing a whole file at once would delay the Raft log's fsync.
         .setBytesPerSync(BYTES_PER_SYNC)
         // No slowdown before the stop: with setNoSlowdown, delayed writes would be refused.
@@ -152,8 +185,8 @@ final class RocksDatabase implements AutoCloseable {
   }
 
   /**
-   * Levels 0 and 1 are rewritten soon and hold at most about 130 MB. Compressing them would cost as
-   * much as writing them.
+   * The upper two levels are rewritten soon and hold about 500 MB at most. Compressing them would
+   * cost as much as writing them.
    */
   private static List<CompressionType> compression() {
     List<CompressionType> levels =

@@ -48,17 +48,25 @@ public final class RocksDbEngine implements KvEngine {
   private final String directory;
   private final RocksDbResources resources;
   private final EngineFolders folders;
+  private final int turn;
   private volatile RocksDatabase database;
   private long skippedMarkers;
   private boolean closed;
+
+  /** Opens a store that has no other replicas. */
+  public RocksDbEngine(Path root, String directory, RocksDbResources resources) {
+    this(root, directory, resources, 0);
+  }
 
   /**
    * Opens the store in a folder, or creates an empty one.
    *
    * @param root the folder that is the root of the node's disk
    * @param directory the store's folder as a path on that disk
+   * @param turn replicas of a group with different turns, from 0 to 4, compact at different times
    */
-  public RocksDbEngine(Path root, String directory, RocksDbResources resources) {
+  public RocksDbEngine(Path root, String directory, RocksDbResources resources, int turn) {
+    this.turn = turn;
     this.root = root;
     this.directory = directory;
     this.resources = resources;
@@ -67,10 +75,10 @@ public final class RocksDbEngine implements KvEngine {
       Path active = folders.active();
       folders.clean(active);
       if (active != null) {
-        database = RocksDatabase.openExisting(active, resources);
+        database = RocksDatabase.openExisting(active, resources, turn);
       } else {
         Path first = folders.first();
-        database = RocksDatabase.create(first, resources);
+        database = RocksDatabase.create(first, resources, turn);
         activate(first);
       }
     } catch (IOException | RocksDBException e) {
@@ -134,7 +142,7 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public Usage usage() {
     RocksDbReclaimer reclaimer = database.reclaimer;
-    return new Usage(reclaimer.diskBytes(), reclaimer.isRequested(), 0);
+    return new Usage(reclaimer.diskBytes(), reclaimer.isRequested(), 0, reclaimer.traffic());
   }
 
   @Override
@@ -147,6 +155,7 @@ public final class RocksDbEngine implements KvEngine {
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
       writeWhenPossible(target);
+      database.reclaimer.received(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
       if (isOutOfSpace(e)) {
         throw new NoSpaceException("no room to write (store " + directory + ")", e);
@@ -160,7 +169,7 @@ public final class RocksDbEngine implements KvEngine {
    * throws its error.
    */
   private void writeWhenPossible(WriteBatch target) throws RocksDBException {
-    while (true) {
+    for (boolean first = true; ; first = false) {
       try {
         database.db.write(database.writeOptions, target);
         return;
@@ -169,6 +178,9 @@ public final class RocksDbEngine implements KvEngine {
         if (status == null || status.getCode() != Status.Code.Incomplete) {
           throw e;
         }
+      }
+      if (first) {
+        database.reclaimer.stalled();
       }
       LockSupport.parkNanos(STALL_NANOS);
     }
@@ -222,7 +234,7 @@ public final class RocksDbEngine implements KvEngine {
       Path next = folders.next();
       copyDatabase(root.resolve(source), next);
       // Opened before the switch, so that a damaged checkpoint cannot replace a valid state.
-      installed = RocksDatabase.openExisting(next, resources);
+      installed = RocksDatabase.openExisting(next, resources, turn);
       switching = true;
       activate(next);
       RocksDatabase old = database;

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The whole database is rewritten when about a third of it may be garbage. That limits the disk
  * to one and a half times the live data, and the work to three times what was written or deleted.
+ * New records are no garbage, so a load causes no rewrite, and a backup keeps its files.
  * Thread-safe.
  */
 final class RocksDbReclaimer implements AutoCloseable {
@@ -42,6 +43,13 @@ final class RocksDbReclaimer implements AutoCloseable {
           .setCanceled(false);
 
   private final AtomicLong freedBytes = new AtomicLong();
+  private final AtomicLong receivedBytes = new AtomicLong();
+  private final AtomicLong stalls = new AtomicLong();
+
+  /** The writes since the last rewrite, and the part of them that may have replaced records. */
+  private final AtomicLong recentBytes = new AtomicLong();
+
+  private final AtomicLong replacingBytes = new AtomicLong();
   private final AtomicLong requests = new AtomicLong();
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -50,6 +58,7 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private volatile long answeredRequests;
   private volatile long diskBytes;
+  private volatile KvEngine.Traffic traffic = KvEngine.Traffic.NONE;
 
   RocksDbReclaimer(RocksDB db, Path folder) {
     this.db = db;
@@ -64,6 +73,19 @@ final class RocksDbReclaimer implements AutoCloseable {
     }
     diskBytes = size(tables);
     freedBytes.set(Math.min(diskBytes, markers * recordBytes));
+    recentBytes.set(aboveLastLevel(tables));
+    replacingBytes.set(recentBytes.get());
+  }
+
+  /** Counts a write, of which {@code newBytes} replace nothing. */
+  void received(long bytes, long newBytes) {
+    receivedBytes.addAndGet(bytes);
+    recentBytes.addAndGet(bytes);
+    replacingBytes.addAndGet(Math.max(0, bytes - newBytes));
+  }
+
+  void stalled() {
+    stalls.incrementAndGet();
   }
 
   void freed(long bytes) {
@@ -84,12 +106,18 @@ final class RocksDbReclaimer implements AutoCloseable {
     return diskBytes;
   }
 
+  /** As of the last {@link #run}. */
+  KvEngine.Traffic traffic() {
+    return traffic;
+  }
+
   /** Compacts if that was requested or is worth it. Blocks until the compaction has ended. */
   void run() {
     lock.lock();
     try {
       if (!closed.get()) {
         compactIfDue();
+        traffic = new KvEngine.Traffic(receivedBytes.get(), writtenBytes(), stalls.get());
       }
     } catch (RocksDBException | IOException e) {
       // A broken disk also fails the next write, which stops the node.
@@ -104,18 +132,33 @@ final class RocksDbReclaimer implements AutoCloseable {
   private void compactIfDue() throws RocksDBException, IOException {
     long seenRequests = requests.get();
     long freed = freedBytes.get();
+    long recent = recentBytes.get();
+    long replacing = replacingBytes.get();
     List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
     diskBytes = size(tables);
-    // A record above the last level may replace an older one.
-    int last = tables.stream().mapToInt(LiveFileMetaData::level).max().orElse(0);
-    long above = size(tables.stream().filter(table -> last == 0 || table.level() < last).toList());
-    boolean worthIt = freed + above >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
+    // A share and not a size, because tables may be compressed.
+    double share = (double) replacing / Math.max(1, recent);
+    long replaced = Math.min(aboveLastLevel(tables), (long) (share * diskBytes));
+    boolean worthIt = freed + replaced >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
     if ((worthIt || seenRequests > answeredRequests) && hasRoomFor(diskBytes - freed)) {
       db.compactRange(db.getDefaultColumnFamily(), null, null, options);
       freedBytes.addAndGet(-freed);
+      recentBytes.addAndGet(-recent);
+      replacingBytes.addAndGet(-replacing);
       diskBytes = size(db.getLiveFilesMetaData());
       answeredRequests = seenRequests;
     }
+  }
+
+  /** Only a record above the last level can hide an older one. */
+  private static long aboveLastLevel(List<LiveFileMetaData> tables) {
+    int last = tables.stream().mapToInt(LiveFileMetaData::level).max().orElse(0);
+    return size(tables.stream().filter(table -> last == 0 || table.level() < last).toList());
+  }
+
+  private long writtenBytes() throws RocksDBException {
+    String gibibytes = db.getMapProperty("rocksdb.cfstats").get("compaction.Sum.WriteGB");
+    return gibibytes == null ? 0 : (long) (Double.parseDouble(gibibytes) * (1L << 30));
   }
 
   /** A compaction that fills the disk would stop all writes. */

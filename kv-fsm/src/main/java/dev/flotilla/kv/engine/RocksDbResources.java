@@ -18,7 +18,7 @@ public final class RocksDbResources implements AutoCloseable {
 
   /**
    * @param cacheBytes for blocks, indexes, filters and memtables together
-   * @param memtableBytes for the memtables of all engines; above it the largest is flushed
+   * @param memtableBytes for the memtables of all engines; above it an engine that writes is flushed
    * @param memtableBytesPerEngine a memtable of this size is flushed
    */
   public record Options(
@@ -30,6 +30,14 @@ public final class RocksDbResources implements AutoCloseable {
     /** Nine nodes in one process use less than 100 MB of RocksDB memory. */
     public static final Options DEFAULT = new Options(80L << 20, 48L << 20, 8L << 20, 1, 1);
   }
+
+  /** Blocks that are read once do not push indexes and filters out of this part of the cache. */
+  private static final double INDEX_SHARE = 0.7;
+
+  /** A shard must hold many of the unpartitioned indexes that version 0.2 has written. */
+  private static final long MIN_SHARD_BYTES = 8 << 20;
+
+  private static final int MAX_SHARDS = 64;
 
   static {
     RocksDB.loadLibrary();
@@ -51,11 +59,15 @@ public final class RocksDbResources implements AutoCloseable {
     env = Env.getDefault();
     env.setBackgroundThreads(options.flushThreads(), Priority.HIGH);
     env.setBackgroundThreads(options.compactionThreads(), Priority.LOW);
-    // All replicas of a group compact at the same time, so give requests priority. RocksDB stalls
-    // writes if compactions fall far behind.
-    env.lowerThreadPoolCPUPriority(Priority.LOW);
-    cache = new LRUCache(options.cacheBytes());
+    // Compactions keep the usual priority. With a lower one they would starve on a busy machine,
+    // until RocksDB stops the writes of all replicas at once.
+    cache = new LRUCache(options.cacheBytes(), shardBits(options), false, INDEX_SHARE);
     writeBufferManager = new WriteBufferManager(options.memtableBytes(), cache);
+  }
+
+  private static int shardBits(Options options) {
+    long shards = Math.clamp(options.cacheBytes() / MIN_SHARD_BYTES, 1, MAX_SHARDS);
+    return Long.numberOfTrailingZeros(Long.highestOneBit(shards));
   }
 
   /**

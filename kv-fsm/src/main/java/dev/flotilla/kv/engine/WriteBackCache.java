@@ -167,7 +167,10 @@ final class WriteBackCache {
         CacheRecord.replace(buffer, offset, value);
         return;
       }
-      capacity += capacity / 2; // spare room, since the value is growing
+      if (CacheRecord.capacity(buffer, offset) >= CacheRecord.ALIGNMENT) {
+        // Spare room, since the value is growing. A key that was absent needs none.
+        capacity += capacity / 2;
+      }
     }
     append(key, hash, value, capacity, true);
     unwritten++;

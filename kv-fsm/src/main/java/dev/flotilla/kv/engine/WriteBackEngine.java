@@ -52,6 +52,9 @@ public final class WriteBackEngine implements KvEngine {
   /** What the unwritten records free in the engine. */
   private long freedBytes;
 
+  /** See {@link KvWrites#newBytes}; of the unwritten records. */
+  private long newBytes;
+
   /** Deletion markers that scans have passed in memory. */
   private long skippedMarkers;
 
@@ -152,7 +155,7 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public Usage usage() {
     Usage below = engine.usage();
-    return new Usage(below.diskBytes(), below.reclaiming(), readSteps.sum());
+    return new Usage(below.diskBytes(), below.reclaiming(), readSteps.sum(), below.traffic());
   }
 
   @Override
@@ -173,6 +176,7 @@ public final class WriteBackEngine implements KvEngine {
       startBackgroundWrite();
     }
     writes.replay(buffer);
+    newBytes += writes.newBytes();
   }
 
   private void buffer(byte[] key, byte[] value) {
@@ -241,6 +245,7 @@ public final class WriteBackEngine implements KvEngine {
     cache.clear();
     sparse.clear();
     freedBytes = 0;
+    newBytes = 0;
     tree = newTree();
     frozenTree = newTree();
     treeBytes = 0;
@@ -267,7 +272,8 @@ public final class WriteBackEngine implements KvEngine {
     tree = newTree();
     treeBytes = 0;
     backgroundWrite =
-        new BackgroundFlush(engine, new Frozen(segment, frozenTree), freedBytes, flushCallback);
+        new BackgroundFlush(engine, new Frozen(segment, frozenTree, newBytes), freedBytes, flushCallback);
+    newBytes = 0;
     freedBytes = 0;
     flushCallback = null;
     executor.execute(backgroundWrite);
@@ -353,7 +359,7 @@ public final class WriteBackEngine implements KvEngine {
     }
   }
 
-  private record Frozen(DirtySegment segment, NavigableMap<byte[], byte[]> tree)
+  private record Frozen(DirtySegment segment, NavigableMap<byte[], byte[]> tree, long newBytes)
       implements KvWrites {
     @Override
     public boolean isEmpty() {

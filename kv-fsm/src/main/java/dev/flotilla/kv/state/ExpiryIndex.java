@@ -34,7 +34,7 @@ public final class ExpiryIndex {
   }
 
   public void add(long atMillis, byte[] recordKey) {
-    staged.put(RecordKeys.expiry(atMillis, recordKey), EMPTY);
+    staged.putNew(RecordKeys.expiry(atMillis, recordKey), EMPTY);
     if (atMillis <= floorMillis) {
       floorMillis = atMillis;
       floorExact = true;

@@ -111,10 +111,12 @@ public abstract class ReplicatedState {
       staged.free(
           after == null ? key.length + before.length : Math.max(0, before.length - after.length));
     }
-    if (after != null) {
-      staged.put(key, after);
-    } else {
+    if (after == null) {
       staged.delete(key);
+    } else if (before == null) {
+      staged.putNew(key, after);
+    } else {
+      staged.put(key, after);
     }
     replaced(key, after, change);
     return change;

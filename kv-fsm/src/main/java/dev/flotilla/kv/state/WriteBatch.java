@@ -33,6 +33,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   private final List<byte @Nullable []> changedValues = new ArrayList<>();
   private boolean marked;
   private long freedBytes;
+  private long newBytes;
 
   WriteBatch(KvEngine engine) {
     this.engine = engine;
@@ -52,6 +53,12 @@ public final class WriteBatch implements KvEngine.KvWrites {
       changedKeys.add(key);
       changedValues.add(before);
     }
+  }
+
+  /** The same for a key that is known to be absent. */
+  public void putNew(byte[] key, byte[] value) {
+    put(key, value);
+    newBytes += key.length + value.length;
   }
 
   public void delete(byte[] key) {
@@ -111,6 +118,11 @@ public final class WriteBatch implements KvEngine.KvWrites {
     staged.values().forEach(area -> area.forEach(sink));
   }
 
+  @Override
+  public long newBytes() {
+    return newBytes;
+  }
+
   void commit() {
     engine.write(this);
     engine.freed(freedBytes);
@@ -119,6 +131,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   void discard() {
     freedBytes = 0;
+    newBytes = 0;
     marked = false;
     changedKeys.clear();
     changedValues.clear();

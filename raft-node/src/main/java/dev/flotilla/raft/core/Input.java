@@ -56,8 +56,18 @@ public sealed interface Input {
   /** The state machine has applied everything up to {@code index}. */
   record Applied(long index) implements Input {}
 
-  /** The state machine's durable state covers {@code index}: compact the log up to there. */
-  record Compact(long index) implements Input {}
+  /**
+   * The state machine's durable state covers {@code index}: compact the log up to there.
+   *
+   * @param transferNanos how long a snapshot of the state may take to arrive. A follower that gets
+   *     one has this much more time to catch up
+   */
+  record Compact(long index, long transferNanos) implements Input {
+    /** For a small state. */
+    public Compact(long index) {
+      this(index, 0);
+    }
+  }
 
   /** A complete, verified snapshot is on disk. Node {@code from} sent it in {@code term}. */
   record SnapshotReceived(int from, long term, SnapshotMeta base) implements Input {}

@@ -56,7 +56,10 @@ final class Progress {
   /** No further snapshot before this time. */
   long snapshotRetryNanos = NEVER;
 
-  /** Until this time compaction keeps the entries above {@code pinnedIndex} for this follower. */
+  /**
+   * Until this time, plus that of a transfer, compaction keeps the entries above {@code
+   * pinnedIndex} for this follower.
+   */
   long pinnedUntilNanos = NEVER;
 
   long pinnedIndex;

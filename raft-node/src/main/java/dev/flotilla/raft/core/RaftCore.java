@@ -168,7 +168,7 @@ public final class RaftCore {
       case Input.HardStateDurable(HardState hardState) -> election.onHardStateDurable(hardState);
       case Input.LogDurable(long index, long term) -> logDurable(index, term);
       case Input.Applied(long index) -> applied(index);
-      case Input.Compact(long index) -> snapshots.compact(index);
+      case Input.Compact compact -> snapshots.compact(compact.index(), compact.transferNanos());
       case Input.SnapshotReceived received -> snapshotReceived(received);
       case Input.SnapshotSent sent -> snapshotSent(sent);
       case Input.PeerUnreachable(int peer, boolean defer) -> peerUnreachable(peer, defer);

@@ -8,7 +8,7 @@ package dev.flotilla.raft.core;
  * <p>After a snapshot a follower needs the entries that follow it. If the log were compacted past
  * the snapshot during the transfer, the follower would need another one, and under steady writes
  * this would never end. So the log keeps these entries until the follower has caught up, but for at
- * most {@link #PIN_NANOS}: a slow follower must not fill the leader's disk (H53).
+ * most {@link #PIN_NANOS} more than the transfer may take: a slow follower must not fill the leader's disk (H53).
  */
 final class ReplicationPlan {
   static final long PIN_NANOS = 60_000_000_000L;
@@ -25,6 +25,9 @@ final class ReplicationPlan {
 
   /** The highest index up to which the state machine has requested compaction. */
   private long wantedIndex;
+
+  /** As of the last request. */
+  private long transferNanos;
 
   ReplicationPlan(ReplicaState replica, ProgressTracker followers) {
     this.replica = replica;
@@ -83,7 +86,8 @@ final class ReplicationPlan {
   }
 
   /** Remembers the index: what cannot be compacted yet is compacted later. */
-  void compact(long index) {
+  void compact(long index, long transferNanos) {
+    this.transferNanos = transferNanos;
     wantedIndex = Math.max(wantedIndex, index);
     compactNow();
   }
@@ -91,7 +95,7 @@ final class ReplicationPlan {
   void compactNow() {
     long index = Math.min(wantedIndex, replica.commitment.announcedIndex());
     for (Progress progress : followers.all()) {
-      if (replica.nowNanos < progress.pinnedUntilNanos) {
+      if (replica.nowNanos - transferNanos < progress.pinnedUntilNanos) {
         index = Math.min(index, progress.pinnedIndex);
       }
     }

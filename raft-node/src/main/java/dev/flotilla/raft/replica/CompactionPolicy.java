@@ -2,6 +2,7 @@ package dev.flotilla.raft.replica;
 
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.log.GroupLog;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Decides when to compact one group's log, and up to which entry. The limits, in bytes and entries
@@ -13,6 +14,9 @@ import dev.flotilla.raft.log.GroupLog;
  */
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;
+
+  /** An eighth of the default limit, which all snapshots of a node share. */
+  private static final long SLOW_TRANSFER_BYTES_PER_SECOND = 8 << 20;
 
   private final long compactBytes;
   private final long compactEntries;
@@ -41,6 +45,11 @@ final class CompactionPolicy {
     keepBytes = limits.keepBytes();
     entries = log.lastIndex() - log.base().index();
     bytes = log.sizeBytes();
+  }
+
+  /** How long a snapshot of this size may take to arrive, in whole seconds. */
+  static long transferNanos(long snapshotBytes) {
+    return TimeUnit.SECONDS.toNanos(snapshotBytes / SLOW_TRANSFER_BYTES_PER_SECOND);
   }
 
   void applied(long count, long size) {

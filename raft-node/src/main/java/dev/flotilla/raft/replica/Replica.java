@@ -255,7 +255,7 @@ public final class Replica implements Effects {
     switch (event) {
       case ApplyEvent.Applied applied -> applied(applied);
       case ApplyEvent.Flushed flushed ->
-          step(new Input.Compact(compaction.flushed(flushed.position().index())));
+          step(compaction.flushed(flushed.position().index(), snapshots.lastBytes()));
       case ApplyEvent.FlushFailed failed -> compaction.failed(failed.reason());
       case ApplyEvent.DiskSpaceChanged changed -> {
         metrics.waitsForSpace.set(!changed.hasSpace());

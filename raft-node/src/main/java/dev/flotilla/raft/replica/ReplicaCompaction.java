@@ -1,6 +1,7 @@
 package dev.flotilla.raft.replica;
 
 import dev.flotilla.raft.apply.ApplierWork;
+import dev.flotilla.raft.core.Input;
 import dev.flotilla.raft.log.GroupLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,9 +29,17 @@ public final class ReplicaCompaction {
     policy.applied(entries, bytes);
   }
 
-  /** Returns where to cut the log. */
-  long flushed(long index) {
-    return policy.end(index, stored, archived());
+  /**
+   * Returns where to cut the log.
+   *
+   * @param snapshotBytes of the last snapshot, which also has what the state's size leaves out
+   */
+  Input.Compact flushed(long index, long snapshotBytes) {
+    long transferNanos =
+        CompactionPolicy.transferNanos(Math.max(replica.stateSize().bytes(), snapshotBytes));
+    // A follower gets no room that writes may soon need.
+    boolean waits = transferNanos > 0 && !context.disk.isLow(context.nowNanos);
+    return new Input.Compact(policy.end(index, stored, archived()), waits ? transferNanos : 0);
   }
 
   void failed(String reason) {

@@ -23,6 +23,8 @@ final class ReplicaSnapshots {
   /** The folder of the snapshot being created; null = none is. */
   private @Nullable String pendingFolder;
 
+  private long lastBytes;
+
   ReplicaSnapshots(ReplicaContext context, int group, GroupMetrics metrics) {
     this.context = context;
     this.group = group;
@@ -56,10 +58,16 @@ final class ReplicaSnapshots {
 
   void published(StoredSnapshot snapshot, long term) {
     pendingFolder = null;
+    lastBytes = snapshot.bytes();
     for (int peer : waiting) {
       context.snapshots.send(group, peer, term, snapshot);
     }
     waiting.clear();
+  }
+
+  /** The size of the last snapshot that this replica has created; 0 = none. */
+  long lastBytes() {
+    return lastBytes;
   }
 
   /** Returns the peers that do not get a snapshot now. */

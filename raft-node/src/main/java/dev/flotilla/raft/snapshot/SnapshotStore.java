@@ -39,7 +39,12 @@ public final class SnapshotStore {
           Comparator.comparingLong(SnapshotMeta::index).thenComparingLong(SnapshotMeta::term));
 
   /** A complete snapshot. {@code directory} is a path on the disk. */
-  public record StoredSnapshot(SnapshotManifest manifest, SnapshotMeta base, String directory) {}
+  public record StoredSnapshot(SnapshotManifest manifest, SnapshotMeta base, String directory) {
+    /** Of all its files. */
+    public long bytes() {
+      return ManifestFile.totalBytes(manifest);
+    }
+  }
 
   /** Protects a snapshot from being pruned until it is closed. Closing again does nothing. */
   public final class Hold implements AutoCloseable {

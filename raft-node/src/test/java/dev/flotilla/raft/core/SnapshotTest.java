@@ -143,6 +143,26 @@ class SnapshotTest {
   }
 
   @Test
+  void h43TheLogIsKeptLongerForASnapshotThatTakesLonger() {
+    TestReplica leader = leaderWithALostFollower();
+    probeFails(leader);
+    leader.propose(5);
+    leader.sync();
+    leader.acknowledge(2, 6);
+    leader.step(new Input.Applied(6));
+    leader.take();
+    leader.step(new Input.Compact(6, 300_000_000_000L));
+    leader.pass(300_000);
+    probeFails(leader);
+    probeFails(leader);
+    assertThat(leader.status().base().index()).isEqualTo(5);
+    leader.pass(60_000);
+    probeFails(leader);
+    probeFails(leader);
+    assertThat(leader.status().base().index()).isEqualTo(6);
+  }
+
+  @Test
   void h43TheNextSendIsATotalFunction() {
     SnapshotMeta base = new SnapshotMeta(5, 1, voters(1, 2, 3));
     for (Progress.State state : Progress.State.values()) {

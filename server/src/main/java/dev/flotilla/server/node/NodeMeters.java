@@ -135,6 +135,19 @@ record NodeMeters(
           "state_read_steps",
           "Records and deletion markers that reads of the state have passed.",
           usage.readSteps());
+      page.counter(
+          "state_received_bytes",
+          "Records handed to RocksDB, after repeated writes of a key were merged in memory.",
+          usage.traffic().receivedBytes());
+      page.counter(
+          "state_written_bytes",
+          "Files written by RocksDB's flushes and compactions. Divided by the received bytes, it is"
+              + " the write amplification.",
+          usage.traffic().writtenBytes());
+      page.counter(
+          "state_write_stalls",
+          "Writes to RocksDB that had to wait for a flush or a compaction.",
+          usage.traffic().stalls());
     }
     if (machines.current(id) instanceof KvStateMachine) {
       health.hotSlots().addTo(page, id);

@@ -72,7 +72,7 @@ public record NodeResources(
         new Network(size.eventLoops(nodes.size())),
         engines,
         flushes(size.flushThreads(), replicas + MAX_LATER_REPLICAS),
-        reclaims(engines),
+        reclaims(engines, nodes.getFirst().id()),
         caches);
   }
 
@@ -88,11 +88,12 @@ public record NodeResources(
         new ThreadPoolExecutor.DiscardPolicy()); // a replica that needs the flush runs it itself
   }
 
-  private static ExecutorService reclaims(RocksDbResources engines) {
+  /** Nodes differ in their interval, so that a group's replicas rarely rewrite files at once. */
+  private static ExecutorService reclaims(RocksDbResources engines, int node) {
     ScheduledExecutorService thread =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("state-reclaimer").factory());
-    var _ = thread.scheduleWithFixedDelay(engines::reclaimSpace, 1, 15, TimeUnit.SECONDS);
+    var _ = thread.scheduleWithFixedDelay(engines::reclaimSpace, 1, 11 + node % 5, TimeUnit.SECONDS);
     var _ =
         thread.scheduleWithFixedDelay(
             engines::reclaimRequestedSpace, 0, 250, TimeUnit.MILLISECONDS);

@@ -49,7 +49,8 @@ public record ProcessSize(
     return new RocksDbResources.Options(
         cache,
         Math.min(cache / 2, MAX_MEMTABLE_BYTES),
-        Math.clamp(cache / 32, 8 * MIB, 64 * MIB),
+        // Room for what arrives between two compactions of the log, so that it becomes one table.
+        Math.clamp(cache / 4, 8 * MIB, 64 * MIB),
         flushThreads(),
         Math.clamp(cores / 4, 1, 8));
   }

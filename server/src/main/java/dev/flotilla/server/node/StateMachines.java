@@ -78,10 +78,16 @@ final class StateMachines {
 
   private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
     return new WriteBackEngine(
-        new RocksDbEngine(disk.root(), directory, shared.engines()),
+        new RocksDbEngine(disk.root(), directory, shared.engines(), compactionTurn(group)),
         shared.flushes(),
         shared.caches().take(node, group),
         scannedPrefix);
+  }
+
+  /** The first voters have a turn each. A later member takes one that three voters leave free. */
+  private int compactionTurn(ClusterConfig.Group group) {
+    int place = group.nodes().indexOf(node);
+    return place >= 0 ? place : 3 + node % 2;
   }
 
   /** A group's state machine, for its statistics; null before it is opened. */

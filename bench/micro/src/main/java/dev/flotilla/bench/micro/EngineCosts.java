@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * What one replica's engine costs when its data outgrows its memory: processor time, and bytes
- * written and read for each operation. It has the caches of a node with 512 MiB. Linux only.
+ * written and read for each operation. It has the caches of a node with 512 MiB or 1 GiB.
+ * Linux only.
  */
 public final class EngineCosts {
   private static final int VALUE_BYTES = 256;
@@ -36,9 +37,10 @@ public final class EngineCosts {
   /** A node flushes when it compacts its log, by default after 16 MiB. */
   private static final int WRITES_PER_FLUSH = 50_000;
 
-  private static final RocksDbResources.Options SMALLEST_NODE =
-      new RocksDbResources.Options(84 << 20, 42 << 20, 8 << 20, 1, 1);
-  private static final int WRITE_BACK_BYTES = 28 << 20;
+  /** Enough for two compactions of level 0. */
+  private static final int OVERWRITES = 1_300_000;
+
+  private static final int READS = 500_000;
 
   private final KvStateMachine machine;
   private final Path folder;
@@ -46,6 +48,7 @@ public final class EngineCosts {
   private final SplittableRandom random = new SplittableRandom(7);
   private long seq = 1_000;
   private long clockMillis = Replicas.STAMP_MILLIS;
+  private long longestApplyNanos;
 
   private EngineCosts(KvStateMachine machine, Path folder, int keys) {
     this.machine = machine;
@@ -53,11 +56,17 @@ public final class EngineCosts {
     this.keys = keys;
   }
 
-  /** The argument is the number of keys. */
+  /** The arguments are the number of keys, and the node's memory in MiB: 512 or 1024. */
   public static void main(String[] arguments) throws IOException {
     int keys = arguments.length == 0 ? 3_000_000 : Integer.parseInt(arguments[0]);
+    int memory = arguments.length < 2 ? 512 : Integer.parseInt(arguments[1]);
+    if (memory != 512 && memory != 1024) {
+      throw new IllegalArgumentException("the memory is 512 or 1024, not " + memory);
+    }
+    long cache = (memory == 512 ? 84L : 222L) << 20;
+    int writeBackBytes = (memory / 16 - 4) << 20;
     Path folder = Files.createTempDirectory("flotilla-engine-");
-    try (RocksDbResources resources = new RocksDbResources(SMALLEST_NODE);
+    try (RocksDbResources resources = new RocksDbResources(new RocksDbResources.Options(cache, cache / 2, cache / 4, 1, 1));
         ExecutorService flushes = Executors.newSingleThreadExecutor();
         ScheduledExecutorService reclaims = Executors.newSingleThreadScheduledExecutor();
         KvStateMachine machine =
@@ -65,7 +74,7 @@ public final class EngineCosts {
                 new WriteBackEngine(
                     new RocksDbEngine(folder, "state", resources),
                     flushes,
-                    WRITE_BACK_BYTES,
+                    writeBackBytes,
                     KvStateMachine.SCANNED_PREFIX),
                 new KvOptions(1, List.of(new SlotRange(0, Slots.COUNT))))) {
       var _ = reclaims.scheduleWithFixedDelay(resources::reclaimSpace, 1, 15, TimeUnit.SECONDS);
@@ -78,25 +87,26 @@ public final class EngineCosts {
   private void run() throws IOException {
     apply(List.of(machine.wake().orElseThrow().command()));
     System.out.printf(
-        "%-10s %12s %14s %14s %12s%n",
-        "", "CPU µs/op", "written/data", "bytes read/op", "disk/data");
+        "%-10s %12s %14s %14s %12s %18s%n",
+        "", "CPU µs/op", "written/data", "bytes read/op", "disk/data", "longest apply ms");
     measure("load", keys, () -> write(keys, false));
-    measure("overwrite", keys / 4, () -> write(keys / 4, true));
-    measure("read", keys / 4, () -> read(keys / 4));
+    measure("overwrite", OVERWRITES, () -> write(OVERWRITES, true));
+    measure("read", READS, () -> read(READS));
   }
 
   private void measure(String name, int operations, Runnable phase) throws IOException {
     long nanos = processorNanos();
     long written = io("wchar");
     long read = io("rchar");
+    longestApplyNanos = 0;
     phase.run();
     System.out.printf(
-        "%-10s %12.1f %14.2f %14d %12.2f%n",
+        "%-10s %12.1f %14.2f %14d %12.2f %18d%n",
         name,
         (processorNanos() - nanos) / 1e3 / operations,
         (io("wchar") - written) / ((double) operations * RECORD_BYTES),
         (io("rchar") - read) / operations,
-        diskBytes() / ((double) keys * RECORD_BYTES));
+        diskBytes() / ((double) keys * RECORD_BYTES), longestApplyNanos / 1_000_000);
   }
 
   private void write(int count, boolean existing) {
@@ -134,7 +144,9 @@ public final class EngineCosts {
 
   private void apply(List<byte[]> entry) {
     long index = machine.applied().index() + 1;
+    long began = System.nanoTime();
     machine.apply(List.of(new CommittedEntry(index, Replicas.TERM, ++clockMillis, entry)));
+    longestApplyNanos = Math.max(longestApplyNanos, System.nanoTime() - began);
   }
 
   private long diskBytes() throws IOException {
