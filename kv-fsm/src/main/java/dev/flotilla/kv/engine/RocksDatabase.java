@@ -75,7 +75,8 @@ final class RocksDatabase implements AutoCloseable {
       throws RocksDBException {
     boolean opened = false;
     try {
-      Options options = options(resources, turn).setCreateIfMissing(create).setErrorIfExists(create);
+      Options options =
+          options(resources, turn).setCreateIfMissing(create).setErrorIfExists(create);
       db = opened(RocksDB.open(options, folder.toString()));
       readOptions = opened(new ReadOptions());
       // Writes must not block inside RocksDB: after a flush failed because the disk is full, a
@@ -93,7 +94,8 @@ final class RocksDatabase implements AutoCloseable {
     }
   }
 
-  static RocksDatabase create(Path folder, RocksDbResources resources, int turn) throws RocksDBException {
+  static RocksDatabase create(Path folder, RocksDbResources resources, int turn)
+      throws RocksDBException {
     return new RocksDatabase(folder, true, resources, turn);
   }
 
@@ -151,7 +153,8 @@ final class RocksDatabase implements AutoCloseable {
         .setMaxWriteBufferNumber(3)
         // Most reads are for keys that it does not have; the filter saves a search in the memtable.
         .setMemtableWholeKeyFiltering(true)
-        .setMemtablePrefixBloomSizeRatio(Math.min(0.05, (double) MEMTABLE_BLOOM_BYTES / memtableBytes))
+        .setMemtablePrefixBloomSizeRatio(
+            Math.min(0.05, (double) MEMTABLE_BLOOM_BYTES / memtableBytes))
         .setNumLevels(LEVELS)
         .setTableFormatConfig(tables(resources))
         .setCompressionPerLevel(compression())

@@ -18,7 +18,8 @@ public final class RocksDbResources implements AutoCloseable {
 
   /**
    * @param cacheBytes for blocks, indexes, filters and memtables together
-   * @param memtableBytes for the memtables of all engines; above it an engine that writes is flushed
+   * @param memtableBytes for the memtables of all engines; above it an engine that writes is
+   *     flushed
    * @param memtableBytesPerEngine a memtable of this size is flushed
    */
   public record Options(

@@ -272,7 +272,8 @@ public final class WriteBackEngine implements KvEngine {
     tree = newTree();
     treeBytes = 0;
     backgroundWrite =
-        new BackgroundFlush(engine, new Frozen(segment, frozenTree, newBytes), freedBytes, flushCallback);
+        new BackgroundFlush(
+            engine, new Frozen(segment, frozenTree, newBytes), freedBytes, flushCallback);
     newBytes = 0;
     freedBytes = 0;
     flushCallback = null;

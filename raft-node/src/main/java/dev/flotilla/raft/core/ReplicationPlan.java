@@ -8,7 +8,8 @@ package dev.flotilla.raft.core;
  * <p>After a snapshot a follower needs the entries that follow it. If the log were compacted past
  * the snapshot during the transfer, the follower would need another one, and under steady writes
  * this would never end. So the log keeps these entries until the follower has caught up, but for at
- * most {@link #PIN_NANOS} more than the transfer may take: a slow follower must not fill the leader's disk (H53).
+ * most {@link #PIN_NANOS} more than the transfer may take: a slow follower must not fill the
+ * leader's disk (H53).
  */
 final class ReplicationPlan {
   static final long PIN_NANOS = 60_000_000_000L;

@@ -93,7 +93,8 @@ public record NodeResources(
     ScheduledExecutorService thread =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("state-reclaimer").factory());
-    var _ = thread.scheduleWithFixedDelay(engines::reclaimSpace, 1, 11 + node % 5, TimeUnit.SECONDS);
+    var _ =
+        thread.scheduleWithFixedDelay(engines::reclaimSpace, 1, 11 + node % 5, TimeUnit.SECONDS);
     var _ =
         thread.scheduleWithFixedDelay(
             engines::reclaimRequestedSpace, 0, 250, TimeUnit.MILLISECONDS);

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * What one replica's engine costs when its data outgrows its memory: processor time, and bytes
- * written and read for each operation. It has the caches of a node with 512 MiB or 1 GiB.
- * Linux only.
+ * written and read for each operation. It has the caches of a node with 512 MiB or 1 GiB. Linux
+ * only.
  */
 public final class EngineCosts {
   private static final int VALUE_BYTES = 256;
@@ -66,7 +66,8 @@ public final class EngineCosts {
     long cache = (memory == 512 ? 84L : 222L) << 20;
     int writeBackBytes = (memory / 16 - 4) << 20;
     Path folder = Files.createTempDirectory("flotilla-engine-");
-    try (RocksDbResources resources = new RocksDbResources(new RocksDbResources.Options(cache, cache / 2, cache / 4, 1, 1));
+    try (RocksDbResources resources =
+            new RocksDbResources(new RocksDbResources.Options(cache, cache / 2, cache / 4, 1, 1));
         ExecutorService flushes = Executors.newSingleThreadExecutor();
         ScheduledExecutorService reclaims = Executors.newSingleThreadScheduledExecutor();
         KvStateMachine machine =
@@ -106,7 +107,8 @@ public final class EngineCosts {
         (processorNanos() - nanos) / 1e3 / operations,
         (io("wchar") - written) / ((double) operations * RECORD_BYTES),
         (io("rchar") - read) / operations,
-        diskBytes() / ((double) keys * RECORD_BYTES), longestApplyNanos / 1_000_000);
+        diskBytes() / ((double) keys * RECORD_BYTES),
+        longestApplyNanos / 1_000_000);
   }
 
   private void write(int count, boolean existing) {
