@@ -20,6 +20,7 @@ import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -118,8 +119,8 @@ final class CommandExecutor {
       case Refused refused -> refused.answer();
       case Accepted accepted ->
           hasSession(command)
-              ? once(command, accepted.slot(), () -> apply(command, accepted).encode())
-              : apply(command, accepted).toProto();
+              ? once(command, accepted.slot(), () -> apply(command, accepted, false).encode())
+              : apply(command, accepted, false).toProto();
     };
   }
 
@@ -139,13 +140,14 @@ final class CommandExecutor {
 
   private byte[] applyAll(Batch batch) {
     BatchResult results = new BatchResult(batch.getCommandsCount());
+    Set<ByteString> newKeys = NewKeys.of(batch, state);
     for (Command command : batch.getCommandsList()) {
       // Values would make the stored answer large.
       boolean returnsValue =
           command.getDelete().getReturnValue() || command.getTouch().getReturnValue();
       results.add(
           !returnsValue && check(command) instanceof Accepted accepted
-              ? apply(command, accepted)
+              ? apply(command, accepted, newKeys.remove(accepted.key()))
               : null);
     }
     return results.encode();
@@ -212,11 +214,11 @@ final class CommandExecutor {
     return new Accepted(slot, key);
   }
 
-  private KeyResult apply(Command command, Accepted write) {
+  private KeyResult apply(Command command, Accepted write, boolean isNew) {
     int slot = write.slot();
     byte[] key = KeyCodec.data(slot, write.key());
     return switch (command.getOpCase()) {
-      case PUT -> keyValues.put(slot, key, command.getPut());
+      case PUT -> keyValues.put(slot, key, command.getPut(), isNew);
       case DELETE -> keyValues.delete(slot, key, command.getDelete());
       case ADD -> keyValues.add(slot, key, command.getAdd());
       case TOUCH -> keyValues.touch(slot, key, command.getTouch());

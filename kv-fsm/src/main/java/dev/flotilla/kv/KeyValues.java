@@ -29,8 +29,11 @@ final class KeyValues {
     this.expiry = expiry;
   }
 
-  KeyResult put(int slot, byte[] key, Put put) {
-    DataRecord stored = stored(key);
+  /**
+   * @param isNew whether the key is known to have no record
+   */
+  KeyResult put(int slot, byte[] key, Put put, boolean isNew) {
+    DataRecord stored = isNew ? null : stored(key);
     DataRecord current = live(stored);
     if (!holds(put.getCondition(), current)) {
       return conditionFailed(current);

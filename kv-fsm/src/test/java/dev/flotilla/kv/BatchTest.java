@@ -13,14 +13,22 @@ import static dev.flotilla.kv.Commands.tick;
 import static dev.flotilla.kv.Commands.touch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Writes that share a command and a session. */
@@ -49,6 +57,58 @@ class BatchTest {
         .isEqualTo(alone.applyEntry(writes));
     assertThat(replica.machine.stateHash()).isEqualTo(alone.machine.stateHash());
     assertThat(replica.value("a")).isEqualTo("5");
+  }
+
+  /** The keys of a round are new, stored, expired or repeated, in changing shares. */
+  @Test
+  void largeBatchesHaveTheResultsAndEffectsOfTheirWrites() {
+    KvReplica alone = KvReplica.owningAll();
+    Random random = new Random(1);
+    for (int round = 0; round < 40; round++) {
+      int from = 10_000 + random.nextInt(6_000);
+      int next = from;
+      Command[] writes = new Command[2 * NewKeys.MIN_PUTS];
+      for (int i = 0; i < writes.length; i++) {
+        next += random.nextInt(3);
+        String key = "k" + next;
+        writes[i] =
+            switch (random.nextInt(10)) {
+              case 0 -> delete(key);
+              case 1 -> add(key, 1);
+              case 2 -> putFor(key, "3", 500);
+              case 3 -> put(key, "4", IF_ABSENT);
+              default -> put(key, "5");
+            };
+      }
+      Command staged = put("k" + (from + 100), "6");
+      replica.waitMillis(300);
+      alone.waitMillis(300);
+      alone.apply(staged);
+
+      assertThat(replica.applyEntry(staged, batch(0, writes)).getLast().getResultsList())
+          .isEqualTo(alone.applyEntry(writes));
+    }
+    assertThat(replica.machine.stateHash()).isEqualTo(alone.machine.stateHash());
+  }
+
+  @Test
+  void newKeysThatAscendAreNotLookedUp() {
+    KvEngine engine =
+        new WriteBackEngine(
+            new InMemoryEngine(new SimulatedDisk(), "state"),
+            Runnable::run,
+            1 << 20,
+            KvStateMachine.SCANNED_PREFIX);
+    KvStateMachine machine = new KvStateMachine(engine, KvOptions.unassigned());
+    Command[] puts =
+        IntStream.range(100, 300).mapToObj(i -> put("{a}" + i, "v")).toArray(Command[]::new);
+    List<byte[]> entry =
+        List.of(assign(1, KvReplica.ALL_SLOTS).toByteArray(), batch(0, puts).toByteArray());
+
+    machine.apply(List.of(new CommittedEntry(1, 1, 1_000, false, entry)));
+
+    assertThat(machine.stats().keys()).isEqualTo(200);
+    assertThat(engine.usage().readSteps()).isLessThan(20);
   }
 
   @Test

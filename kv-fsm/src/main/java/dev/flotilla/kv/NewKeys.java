@@ -1,0 +1,56 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Batch;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.range.RangeOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Finds the keys of a batch that certainly have no record, with one short scan of the key order.
+ * Looking each of them up is half the cost of loading new keys. It affects no result.
+ *
+ * <p>It is tried only if the keys ascend, as those of an export do. Other keys are rarely close
+ * together, and a scan between them could pass many deleted ones.
+ */
+final class NewKeys {
+  /** A scan costs as much as many lookups. */
+  static final int MIN_PUTS = 64;
+
+  /** The scan gives up after one stored key for this many puts. */
+  private static final int PUTS_PER_STORED_KEY = 4;
+
+  private NewKeys() {}
+
+  /** Some or all of the keys that the batch puts and that have no record now. May be changed. */
+  static Set<ByteString> of(Batch batch, KvState state) {
+    List<ByteString> ascending = new ArrayList<>();
+    for (Command command : batch.getCommandsList()) {
+      if (command.hasPut()) {
+        ByteString key = command.getPut().getKey();
+        if (!ascending.isEmpty() && RangeOrder.BYTES.compare(key, ascending.getLast()) < 0) {
+          return new HashSet<>();
+        }
+        ascending.add(key);
+      }
+    }
+    if (ascending.size() < MIN_PUTS) {
+      return new HashSet<>();
+    }
+    Set<ByteString> keys = new HashSet<>(ascending);
+    byte[] end = KeyCodec.ordered(ascending.getLast());
+    int[] left = {ascending.size() / PUTS_PER_STORED_KEY};
+    state.scanArea(
+        KeyCodec.ordered(ascending.getFirst()),
+        Arrays.copyOf(end, end.length + 1),
+        (stored, _) -> {
+          keys.remove(KeyCodec.orderedKey(stored));
+          return --left[0] > 0;
+        });
+    return left[0] > 0 ? keys : new HashSet<>();
+  }
+}
