@@ -126,21 +126,21 @@ final class RocksDatabase implements AutoCloseable {
   }
 
   /**
-   * Indexes and filters are in the cache, so that its limit covers them. They come in partitions of
-   * one block: if they outgrow the cache, a read costs two more blocks and not a table's whole
-   * index.
+   * Indexes and filters are in the cache, so that its limit covers them. An index comes in
+   * partitions of one block, of which a read needs one. Filters are whole: a read asks those of all
+   * tables in level 0, and partitions made that three times as slow.
    */
   private BlockBasedTableConfig tables(RocksDbResources resources) {
     return new BlockBasedTableConfig()
         .setBlockCache(resources.cache())
         .setFilterPolicy(opened(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
-        .setPartitionFilters(true)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
         // Stores differences, which makes an index about half as large.
         .setIndexBlockRestartInterval(4)
         .setCacheIndexAndFilterBlocks(true)
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
-        .setPinTopLevelIndexAndFilter(true);
+        .setPinTopLevelIndexAndFilter(true)
+        .setPinL0FilterAndIndexBlocksInCache(resources.hasRoomToPin());
   }
 
   private Options options(RocksDbResources resources, int turn) {

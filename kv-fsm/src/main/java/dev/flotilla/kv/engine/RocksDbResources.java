@@ -35,10 +35,12 @@ public final class RocksDbResources implements AutoCloseable {
   /** Blocks that are read once do not push indexes and filters out of this part of the cache. */
   private static final double INDEX_SHARE = 0.7;
 
-  /** A shard must hold many of the unpartitioned indexes that version 0.2 has written. */
+  /** A shard must hold many filters, each of up to a megabyte. */
   private static final long MIN_SHARD_BYTES = 8 << 20;
 
   private static final int MAX_SHARDS = 64;
+
+  private static final long CACHE_BYTES_PER_PINNING_ENGINE = 12 << 20;
 
   static {
     RocksDB.loadLibrary();
@@ -88,6 +90,14 @@ public final class RocksDbResources implements AutoCloseable {
 
   Set<RocksDbReclaimer> reclaimers() {
     return reclaimers;
+  }
+
+  /**
+   * Whether one more engine may pin the filters and indexes of its level 0 in the cache. That makes
+   * reads faster, but those of hundreds of engines would exceed the cache's limit.
+   */
+  boolean hasRoomToPin() {
+    return reclaimers.size() < options.cacheBytes() / CACHE_BYTES_PER_PINNING_ENGINE;
   }
 
   Options options() {

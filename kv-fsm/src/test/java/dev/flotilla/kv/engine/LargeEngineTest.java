@@ -26,9 +26,9 @@ final class LargeEngineTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void aReadCostsAFewBlocksEvenIfTheFiltersOutgrowTheCache() throws IOException {
-    long bytes = bytesPerRead(64 << 10, 0);
-    assertThat(bytes).isBetween((long) BLOCK_BYTES / 2, 4L * BLOCK_BYTES);
+  void aReadOfDataBeyondTheCacheCostsOneBlock() throws IOException {
+    long bytes = bytesPerRead(640 << 10, 0);
+    assertThat(bytes).isBetween((long) BLOCK_BYTES / 2, BLOCK_BYTES * 5L / 4);
   }
 
   /** Every write looks for the record that it replaces. */
