@@ -142,7 +142,7 @@ final class ClientWithTokenTest {
     assertDenied(range, () -> ann.watch("shop", "1:1").next(TIMEOUT));
     assertDenied(range, () -> keyspace.list("shop"));
     assertDenied(range, () -> keyspace.watch("shop", 1).next(TIMEOUT));
-    assertDenied("outside the prefixes", ann::deleteAll);
+    assertDenied("a request for all keys reaches outside the prefixes", ann::deleteAll);
     assertDenied("outside the prefixes", () -> keyspace.lock("shopping"));
     assertDenied("outside the prefixes", () -> keyspace.elect("shopping", "me"));
     assertDenied("outside the prefixes", () -> keyspace.leader("shopping"));

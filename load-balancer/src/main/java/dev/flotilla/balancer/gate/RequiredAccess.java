@@ -59,6 +59,9 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
   }
 
   private static String subject(KeyInterval keys) {
+    if (keys.covers(KeyInterval.ofPrefix(ByteString.EMPTY))) {
+      return "a request for all keys reaches";
+    }
     ByteString start = keys.start();
     String text =
         start
