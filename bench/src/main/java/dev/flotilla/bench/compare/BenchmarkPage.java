@@ -16,10 +16,7 @@ import java.util.OptionalDouble;
 import java.util.function.DoubleFunction;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Generates the comparison section of {@code benchmarks.md} and its charts. The rest of that page
- * is written by hand.
- */
+/** Generates the page of a comparison, and its charts. Text outside of its markers stays. */
 record BenchmarkPage(Results results, List<SystemUnderTest> systems) {
 
   static final String BEGIN = "<!-- written by bench/compare/run -->\n";

@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.flotilla.bench.compare.client.Trial;
 import dev.flotilla.bench.compare.server.BenchEnvironment;
+import dev.flotilla.bench.compare.server.Machine;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.LocalDate;
@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
     name = "bench/compare/run",
     description = {
       "Measures Flotilla beside etcd, RheaKV, Ratis and Redis on this machine, in turns, and writes"
-          + " docs/benchmarks.md.",
+          + " a page with charts to bench/compare/target.",
       "Each system runs alone, from an empty disk, with every answer synced to disk first. A run of"
           + " everything takes about two hours; nothing else should run meanwhile."
     },
@@ -147,16 +147,17 @@ public final class CompareMain implements Callable<Integer> {
   }
 
   private Path folder() {
-    // Only a complete run updates the docs, because results of different runs are not comparable.
+    // A partial run must not replace the results of a complete one.
     boolean completeRun = only.isEmpty() && !quick;
-    return root.resolve(completeRun ? "docs" : "bench/compare/target/trial");
+    return root.resolve(
+        completeRun ? "bench/compare/target/complete" : "bench/compare/target/trial");
   }
 
   private Results.Head head(Map<String, String> versions) throws IOException {
     return new Results.Head(
         LocalDate.now(Clock.systemUTC()).toString(),
-        machine(),
-        System.getProperty("java.vm.name") + " " + System.getProperty("java.vm.version"),
+        Machine.hardware(),
+        Machine.java(),
         versions,
         settings());
   }
@@ -171,25 +172,5 @@ public final class CompareMain implements Callable<Integer> {
         requireNonNullElse(warmup, quick ? 1.0 : 3.0),
         requireNonNullElse(seconds, quick ? 2.0 : 10.0),
         BenchEnvironment.SERVER_HEAP);
-  }
-
-  /** A one-line description of this machine. */
-  private static String machine() throws IOException {
-    String memory = field("/proc/meminfo", "MemTotal").replaceAll("[^0-9]", "");
-    return "%d cores (%s), %d GiB of memory, Linux %s"
-        .formatted(
-            Runtime.getRuntime().availableProcessors(),
-            field("/proc/cpuinfo", "model name"),
-            Math.round(Long.parseLong("0" + memory) / (double) (1 << 20)),
-            // The rest of the kernel version names its distributor.
-            System.getProperty("os.version").replaceAll("^(\\d+\\.\\d+).*", "$1"));
-  }
-
-  private static String field(String file, String name) throws IOException {
-    return Files.readAllLines(Path.of(file)).stream()
-        .filter(line -> line.startsWith(name))
-        .map(line -> line.substring(line.indexOf(':') + 1).strip())
-        .findFirst()
-        .orElse("unknown");
   }
 }

@@ -54,11 +54,7 @@ final class Systems {
                   + " because RheaKV rebuilds it from the log at each start; reads `ReadOnlySafe`;"
                   + " statistics off",
               "",
-              new PlainServers.Java(
-                  "rheakv",
-                  "dev.flotilla.bench.compare.rheakv.RheaKvServer",
-                  "jraft-rheakv-core",
-                  210),
+              PlainServers.Java.RHEAKV,
               "dev.flotilla.bench.compare.rheakv.RheaKvDrivers",
               List.of(
                   new ClientType("batched", "one client that batches"),

@@ -48,7 +48,7 @@ public final class EtcdDrivers implements SystemDrivers {
    *
    * @throws IOException if no member is the leader, or a member does not respond
    */
-  static String leader(List<String> servers) throws IOException {
+  public static String leader(List<String> servers) throws IOException {
     JsonMapper json = JsonMapper.builder().build();
     try (HttpClient http = HttpClient.newHttpClient()) {
       for (String server : servers) {

@@ -113,14 +113,17 @@ public final class Trial {
       throws IOException, InterruptedException, ReflectiveOperationException {
     JsonMapper json = JsonMapper.builder().build();
     Plan plan = json.readValue(arguments[0], Plan.class);
-    SystemDrivers drivers =
-        (SystemDrivers) Class.forName(plan.drivers()).getConstructor().newInstance();
-    DriverFactories factories = type -> drivers.factory(type, plan.cluster(), plan.servers());
-    new Trial(factories, plan.settings(), plan.pids())
-        .run(plan.cells(), measured -> System.out.println(json.writeValueAsString(measured)));
+    of(plan).run(plan.cells(), measured -> System.out.println(json.writeValueAsString(measured)));
     System.out.flush();
     // Some client libraries leave non-daemon threads running, which would keep the JVM alive.
     System.exit(0);
+  }
+
+  static Trial of(Plan plan) throws ReflectiveOperationException {
+    SystemDrivers drivers =
+        (SystemDrivers) Class.forName(plan.drivers()).getConstructor().newInstance();
+    DriverFactories factories = type -> drivers.factory(type, plan.cluster(), plan.servers());
+    return new Trial(factories, plan.settings(), plan.pids());
   }
 
   /** Makes the drivers of a client type. */
@@ -133,6 +136,7 @@ public final class Trial {
   private final Settings settings;
   private final Dataset data;
   private final List<Long> serverPids;
+  private long seed = SEED;
 
   Trial(DriverFactories factories, Settings settings, List<Long> serverPids) {
     this.factories = factories;
@@ -143,21 +147,26 @@ public final class Trial {
 
   void run(List<Cell> cells, Consumer<Measured> results) throws IOException, InterruptedException {
     List<String> clientTypes = cells.stream().map(Cell::shape).distinct().toList();
-    awaitFirstAnswer(clientTypes.getFirst());
+    load(clientTypes.getFirst());
     LoadRun run = new LoadRun(_ -> {}, System::nanoTime);
-    run.load(
-        factories.factory(clientTypes.getFirst()), THREADS, OperationSource.everyKey(data, SEED));
     for (Mix work : WORKLOADS) {
       double totalSeconds =
           work == Mix.SET ? settings.writesFirstSeconds() : settings.readsFirstSeconds();
       for (String clientType : clientTypes) {
         Cell cell = new Cell(clientType, work, WARMUP_OUTSTANDING);
-        run.run(plan(cell, 0, totalSeconds / clientTypes.size()));
+        run.run(plan(cell, Pace.CLOSED, 0, totalSeconds / clientTypes.size()));
       }
     }
     for (Cell cell : cells) {
-      results.accept(measure(cell));
+      results.accept(measure(cell, Pace.CLOSED, settings.warmupSeconds(), settings.seconds()));
     }
+  }
+
+  /** Writes every key once. */
+  void load(String clientType) throws IOException, InterruptedException {
+    awaitFirstAnswer(clientType);
+    new LoadRun(_ -> {}, System::nanoTime)
+        .load(factories.factory(clientType), THREADS, OperationSource.everyKey(data, SEED));
   }
 
   /** Waits until a write succeeds, because a new cluster may not have a leader yet. */
@@ -190,14 +199,15 @@ public final class Trial {
     }
   }
 
-  private Measured measure(Cell cell) throws IOException, InterruptedException {
+  Measured measure(Cell cell, Pace pace, double warmupSeconds, double seconds)
+      throws IOException, InterruptedException {
     // The servers' processor time at the end of the warm-up and of the measurement.
     long[] serverNanos = {serverCpuNanos(), 0};
     LoadRun run =
         new LoadRun(
             tick -> serverNanos[tick.phase() == LoadRun.Phase.MEASURE ? 1 : 0] = serverCpuNanos(),
             System::nanoTime);
-    LoadResult result = run.run(plan(cell, settings.warmupSeconds(), settings.seconds()));
+    LoadResult result = run.run(plan(cell, pace, warmupSeconds, seconds));
     Histogram latencies = result.stats().latencies();
     double operations = Math.max(1, latencies.getTotalCount());
     return new Measured(
@@ -208,7 +218,7 @@ public final class Trial {
         rounded(latencies.getValueAtPercentile(99) / 1e3),
         rounded(latencies.getValueAtPercentile(99.9) / 1e3),
         rounded(latencies.getMaxValue() / 1e3),
-        result.stats().failureCount(),
+        result.stats().failureCount() + result.stats().notStarted(),
         rounded((serverNanos[1] - serverNanos[0]) / 1e3 / operations),
         rounded(result.clientCpuNanos() / 1e3 / operations));
   }
@@ -224,13 +234,14 @@ public final class Trial {
         .sum();
   }
 
-  private LoadPlan plan(Cell cell, double warmupSeconds, double seconds) throws IOException {
+  private LoadPlan plan(Cell cell, Pace pace, double warmupSeconds, double seconds)
+      throws IOException {
     return new LoadPlan(
         factories.factory(cell.shape()),
         cell.outstanding(),
         THREADS,
-        OperationSource.mixed(cell.work(), Distribution.UNIFORM, data, SEED),
-        Pace.CLOSED,
+        OperationSource.mixed(cell.work(), Distribution.UNIFORM, data, seed++),
+        pace,
         SEED,
         (long) (warmupSeconds * 1e9),
         // At least one, because measure() needs a tick to read the servers' processor time.

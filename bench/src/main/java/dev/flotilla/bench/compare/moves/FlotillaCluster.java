@@ -1,5 +1,6 @@
 package dev.flotilla.bench.compare.moves;
 
+import dev.flotilla.bench.compare.server.Await;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.StoredValue;
 import dev.flotilla.proto.client.v1.ClusterLayout;

@@ -2,6 +2,7 @@ package dev.flotilla.bench.compare.moves;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.flotilla.bench.compare.server.Await;
 import dev.flotilla.bench.compare.server.Processes;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;

@@ -21,7 +21,7 @@ public record BenchEnvironment(Path root, int basePort) {
   public static final String SERVER_HEAP = "512m";
 
   /** The JDK that runs every JVM. */
-  static final Path JAVA_HOME = Path.of(System.getProperty("java.home", ""));
+  private static final Path JAVA_HOME = Path.of(System.getProperty("java.home", ""));
 
   private static final String CLIENT_HEAP = "1g";
 
@@ -57,6 +57,13 @@ public record BenchEnvironment(Path root, int basePort) {
     command.addAll(List.of(options));
     command.addAll(ACCESS);
     command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, "-cp", classPath));
+    return command;
+  }
+
+  /** The command {@code flotilla} of these sources, as a list that the caller may complete. */
+  public List<String> flotilla(String... arguments) {
+    List<String> command = new ArrayList<>(List.of(root.resolve("flotilla").toString()));
+    command.addAll(List.of(arguments));
     return command;
   }
 

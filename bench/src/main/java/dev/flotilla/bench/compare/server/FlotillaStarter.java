@@ -12,8 +12,16 @@ import java.util.concurrent.TimeUnit;
 /**
  * Starts Flotilla with {@code flotilla up --processes}: three node processes per group and one
  * balancer. The balancer's address comes first in the result.
+ *
+ * @param portOffset of the balancer's port from the base port
+ * @param options of {@code up}
+ * @param variables for all processes
  */
-public record FlotillaStarter(int groups) implements Starter {
+public record FlotillaStarter(int portOffset, List<String> options, Map<String, String> variables)
+    implements Starter {
+
+  /** The cluster's data directory, in the directory of its processes. */
+  public static final String DATA = "data";
 
   private static final int PORTS = 300;
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -22,6 +30,14 @@ public record FlotillaStarter(int groups) implements Starter {
   // The supervisor prints this once every group has a leader. A client that connects earlier may
   // not discover all groups.
   private static final String READY = "\"ready\":true";
+
+  /** Groups on nodes of their own, with the same heap as the other systems in Java. */
+  public FlotillaStarter(int groups) {
+    this(
+        PORTS,
+        List.of("--groups=" + groups),
+        Map.of("FLOTILLA_JAVA_OPTS", "-Xms%1$s -Xmx%1$s".formatted(BenchEnvironment.SERVER_HEAP)));
+  }
 
   @Override
   public String version(BenchEnvironment environment) throws IOException, InterruptedException {
@@ -32,23 +48,18 @@ public record FlotillaStarter(int groups) implements Starter {
   @Override
   public Servers start(BenchEnvironment environment, Processes processes)
       throws IOException, InterruptedException {
-    int port = environment.basePort() + PORTS;
+    int port = environment.basePort() + portOffset;
     Loopback.checkFree(port);
-    Path data = processes.directory().resolve("data");
+    Path data = processes.directory().resolve(DATA);
     List<String> command =
-        List.of(
-            environment.root().resolve("flotilla").toString(),
+        environment.flotilla(
             "up",
             "--processes",
-            "--groups=" + groups,
             "--nodes-per-group=3",
             "--base-port=" + port,
             "--data-dir=" + data,
             "--output=json");
-    // The same heap as the other JVM systems; the script's default is smaller.
-    String heap = "-Xms%1$s -Xmx%1$s".formatted(BenchEnvironment.SERVER_HEAP);
-    Map<String, String> variables =
-        Map.of("FLOTILLA_JAVA_OPTS", heap, "JAVA_HOME", BenchEnvironment.JAVA_HOME.toString());
+    command.addAll(options);
     Process supervisor = processes.start(NAME, command, variables);
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < TIMEOUT_NANOS

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** Helpers for loopback ports and locally installed programs. */
-final class Loopback {
+public final class Loopback {
   static final String HOST = "127.0.0.1";
 
   private Loopback() {}
@@ -18,7 +18,7 @@ final class Loopback {
    *
    * @throws IOException when one of the ports is in use
    */
-  static List<String> addresses(int firstPort, int count) throws IOException {
+  public static List<String> addresses(int firstPort, int count) throws IOException {
     for (int port = firstPort; port < firstPort + count; port++) {
       checkFree(port);
     }
@@ -42,7 +42,7 @@ final class Loopback {
    *
    * @param debianPackage the package that has the program
    */
-  static String firstLine(String debianPackage, String... command)
+  public static String firstLine(String debianPackage, String... command)
       throws IOException, InterruptedException {
     Process process;
     try {

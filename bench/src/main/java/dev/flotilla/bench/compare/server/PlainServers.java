@@ -134,6 +134,10 @@ public abstract sealed class PlainServers implements Starter {
 
   /** Three servers of a Java system that has its own build under {@code bench/compare}. */
   public static final class Java extends PlainServers {
+    public static final Java RHEAKV =
+        new Java(
+            "rheakv", "dev.flotilla.bench.compare.rheakv.RheaKvServer", "jraft-rheakv-core", 210);
+
     private final String name;
     private final String mainClass;
     private final String artifact;

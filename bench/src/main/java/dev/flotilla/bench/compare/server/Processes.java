@@ -7,6 +7,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -48,11 +49,35 @@ public final class Processes implements AutoCloseable {
       throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().putAll(extraEnvironment);
-    return launch(builder.redirectOutput(Redirect.appendTo(log(name).toFile())));
+    Process process = launch(builder.redirectOutput(Redirect.appendTo(log(name).toFile())));
+    process.getOutputStream().close();
+    return process;
   }
 
   /**
-   * Starts a process whose standard output is read by the caller; standard error goes to its log.
+   * Runs a program to its end and returns what it has printed.
+   *
+   * @throws IOException when it fails or takes longer than the limit
+   */
+  public String run(
+      String name, List<String> command, Map<String, String> extraEnvironment, Duration limit)
+      throws IOException, InterruptedException {
+    Files.deleteIfExists(log(name));
+    Process process = start(name, command, extraEnvironment);
+    if (!process.waitFor(limit)) {
+      process.destroyForcibly().waitFor();
+      throw new IOException(name + " has not ended within " + limit.toSeconds() + " s");
+    }
+    String output = Files.readString(log(name), StandardCharsets.ISO_8859_1);
+    if (process.exitValue() != 0) {
+      throw new IOException(name + " ended with " + process.exitValue() + ": " + output.strip());
+    }
+    return output;
+  }
+
+  /**
+   * Starts a process whose standard input and output are the caller's; standard error goes to its
+   * log.
    */
   public Process startToRead(String name, List<String> command) throws IOException {
     return launch(new ProcessBuilder(command).redirectError(Redirect.appendTo(log(name).toFile())));
@@ -64,7 +89,6 @@ public final class Processes implements AutoCloseable {
     }
     Process process = builder.directory(directory.toFile()).start();
     started.add(process);
-    process.getOutputStream().close();
     Files.writeString(
         pidFile, process.pid() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     return process;
@@ -90,7 +114,16 @@ public final class Processes implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
+  public void close() {
+    end(true);
+  }
+
+  /** Closes without the grace period. */
+  public void kill() {
+    end(false);
+  }
+
+  private synchronized void end(boolean isGraceful) {
     closed = true;
     List<ProcessHandle> all = new ArrayList<>();
     for (Process process : started) {
@@ -98,12 +131,21 @@ public final class Processes implements AutoCloseable {
       process.descendants().forEach(all::add);
       all.add(process.toHandle());
     }
-    // Only direct children get SIGTERM, so that a supervisor can stop its own children in order.
-    started.forEach(Process::destroy);
-    awaitExit(started.stream().map(Process::toHandle));
+    if (isGraceful) {
+      // Only direct children get SIGTERM, so that a supervisor can stop its own children in order.
+      started.forEach(Process::destroy);
+      awaitExit(started.stream().map(Process::toHandle));
+    }
+    // A supervisor goes last, because it collects the exit status of its children.
+    all.stream().filter(handle -> !isChild(handle)).forEach(ProcessHandle::destroyForcibly);
+    awaitExit(all.stream().filter(handle -> !isChild(handle)));
     all.forEach(ProcessHandle::destroyForcibly);
     awaitExit(all.stream());
     started.clear();
+  }
+
+  private boolean isChild(ProcessHandle handle) {
+    return started.stream().anyMatch(process -> process.pid() == handle.pid());
   }
 
   /** Waits at most for the grace period. */

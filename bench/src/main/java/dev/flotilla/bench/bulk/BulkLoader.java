@@ -1,0 +1,106 @@
+package dev.flotilla.bench.bulk;
+
+import dev.flotilla.bench.compare.server.LocalHttp;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.Outcome;
+import dev.flotilla.client.Request;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.util.Collections;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** Writes keys in batches of 1,000, two at a time. A batch that fails in part is repeated. */
+public record BulkLoader(BulkLoader.Sender sender) {
+  private static final int BATCH_KEYS = 1_000;
+  private static final int IN_FLIGHT = 2;
+  private static final int MAX_ATTEMPTS = 20;
+  private static final long PAUSE_MILLIS = 50;
+  private static final Pattern WRITTEN = Pattern.compile("\"status\":20[01]");
+
+  /** Sends one batch. */
+  public interface Sender {
+    /** Returns whether all keys from {@code first} to before {@code end} have been written. */
+    boolean send(int first, int end) throws IOException, InterruptedException;
+  }
+
+  /** Loads through {@code /v1/kv:batch} of the balancer at host:port. */
+  public static BulkLoader overHttp(String balancer, BulkKeys keys) {
+    return new BulkLoader((first, end) -> {
+      StringBuilder body = new StringBuilder((end - first) * (keys.valueBytes() + 64));
+      for (int number = first; number < end; number++) {
+        body.append(number == first ? "{\"ops\":[" : ",")
+            .append("{\"op\":\"put\",\"key\":\"")
+            .append(keys.key(number))
+            .append("\",\"value\":\"")
+            .append(keys.value(number))
+            .append("\"}");
+      }
+      HttpResponse<String> answer =
+          LocalHttp.send("POST", balancer, "/v1/kv:batch", body.append("]}").toString());
+      return answer.statusCode() == 200
+          && WRITTEN.matcher(answer.body()).results().count() == end - first;
+    });
+  }
+
+  /** Loads through {@link FlotillaClient#executeAll}. */
+  public static BulkLoader overClient(FlotillaClient client, BulkKeys keys) {
+    return new BulkLoader((first, end) ->
+        client
+            .executeAll(
+                IntStream.range(first, end)
+                    .mapToObj(n -> Request.put(keys.key(n), keys.value(n)))
+                    .toList())
+            .stream()
+            .allMatch(Outcome.Applied.class::isInstance));
+  }
+
+  /**
+   * Writes the keys from {@code first} to before {@code end}.
+   *
+   * @return how often a batch had to be repeated
+   * @throws IOException when a batch fails again and again
+   */
+  public long load(int first, int end) throws IOException, InterruptedException {
+    AtomicInteger next = new AtomicInteger(first);
+    AtomicLong repeated = new AtomicLong();
+    Callable<Long> worker =
+        () -> {
+          try {
+            for (int from = next.getAndAdd(BATCH_KEYS);
+                from < end;
+                from = next.getAndAdd(BATCH_KEYS)) {
+              repeated.addAndGet(write(from, Math.min(end, from + BATCH_KEYS)));
+            }
+            return repeated.get();
+          } finally {
+            next.set(end); // after a failure the others stop too
+          }
+        };
+    try (ExecutorService threads = Executors.newFixedThreadPool(IN_FLIGHT)) {
+      for (Future<Long> done : threads.invokeAll(Collections.nCopies(IN_FLIGHT, worker))) {
+        done.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IOException("the keys could not be loaded: " + e.getCause(), e);
+    }
+    return repeated.get();
+  }
+
+  private int write(int first, int end) throws IOException, InterruptedException {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      if (sender.send(first, end)) {
+        return attempt;
+      }
+      Thread.sleep(PAUSE_MILLIS * attempt);
+    }
+    throw new IOException("the batch from key " + first + " has failed " + MAX_ATTEMPTS + " times");
+  }
+}

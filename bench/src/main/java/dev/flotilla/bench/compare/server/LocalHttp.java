@@ -1,0 +1,41 @@
+package dev.flotilla.bench.compare.server;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+
+/** Single HTTP requests to the servers of a benchmark. */
+public final class LocalHttp {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final HttpClient CLIENT =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private LocalHttp() {}
+
+  /**
+   * @param address host:port
+   * @param json the body; may be empty
+   */
+  public static HttpResponse<String> send(String method, String address, String path, String json)
+      throws IOException, InterruptedException {
+    return CLIENT.send(
+        HttpRequest.newBuilder(URI.create("http://" + address + path))
+            .timeout(TIMEOUT)
+            .header("Content-Type", "application/json")
+            .method(method, HttpRequest.BodyPublishers.ofString(json))
+            .build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Whether a node or balancer listens and says that it is ready. */
+  public static boolean isReady(String address) throws InterruptedException {
+    try {
+      return send("GET", address, "/readyz", "").statusCode() == 200;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

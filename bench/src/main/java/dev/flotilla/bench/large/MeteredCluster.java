@@ -1,0 +1,194 @@
+package dev.flotilla.bench.large;
+
+import dev.flotilla.bench.compare.server.Await;
+import dev.flotilla.bench.compare.server.BenchEnvironment;
+import dev.flotilla.bench.compare.server.LocalHttp;
+import dev.flotilla.bench.compare.server.Loopback;
+import dev.flotilla.bench.compare.server.ProcessUsage;
+import dev.flotilla.bench.compare.server.Processes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes of one group and a balancer, each started as on a server of its own. Their usage is
+ * summed over all restarts.
+ */
+final class MeteredCluster {
+  /** How many nodes may join. */
+  static final int NEW_NODES = 2;
+
+  private static final int BALANCER = 0;
+  private static final Duration START_LIMIT = Duration.ofMinutes(5);
+  private static final Duration COMMAND_LIMIT = Duration.ofHours(2);
+
+  private final BenchEnvironment environment;
+  private final Processes processes;
+  private final int replicas;
+  private final String memory;
+  private final @Nullable ControlGroups caps;
+  private final Path file;
+
+  /** Two for each process: HTTP and gRPC. */
+  private final List<String> addresses;
+
+  /** By the number of the node. */
+  private final Map<Integer, Process> running = new LinkedHashMap<>();
+
+  private ProcessUsage endedNodes = ProcessUsage.NONE;
+  private ProcessUsage endedBalancers = ProcessUsage.NONE;
+
+  MeteredCluster(
+      BenchEnvironment environment,
+      Processes processes,
+      int replicas,
+      int memoryMib,
+      @Nullable ControlGroups caps)
+      throws IOException {
+    this.environment = environment;
+    this.processes = processes;
+    this.replicas = replicas;
+    this.memory = "--memory=" + memoryMib + "MiB";
+    this.caps = caps;
+    addresses = Loopback.addresses(environment.basePort(), 2 * (1 + replicas + NEW_NODES));
+    file = Files.writeString(processes.directory().resolve("cluster.yaml"), configuration());
+  }
+
+  /** The planner is paused, so that only the copies that are measured take place. */
+  private String configuration() {
+    List<Integer> nodes = IntStream.rangeClosed(1, replicas).boxed().toList();
+    return """
+    cluster: large
+    bootstrap: true
+    placement: {paused: true}
+    balancer: {http: "%s"}
+    groups: [{name: g1, nodes: [%s]}]
+    nodes: [%s]
+    """
+        .formatted(
+            balancer(),
+            nodes.stream().map(MeteredCluster::name).collect(Collectors.joining(", ")),
+            nodes.stream()
+                .map(n ->
+                    "{name: %s, grpc: \"%s\", http: \"%s\"}".formatted(name(n), grpc(n), http(n)))
+                .collect(Collectors.joining(", ")));
+  }
+
+  static String name(int node) {
+    return node == BALANCER ? "balancer" : "n" + node;
+  }
+
+  String balancer() {
+    return http(BALANCER);
+  }
+
+  private String http(int node) {
+    return addresses.get(2 * node);
+  }
+
+  String grpc(int node) {
+    return addresses.get(2 * node + 1);
+  }
+
+  /** Starts the first nodes and the balancer, and waits until all are ready. */
+  void start() throws IOException, InterruptedException {
+    start(BALANCER, "balancer");
+    for (int node = 1; node <= replicas; node++) {
+      start(node, "node", name(node));
+    }
+    for (int node : running.keySet()) {
+      await(name(node) + " is ready", () -> LocalHttp.isReady(http(node)));
+    }
+  }
+
+  /** Starts a node with an empty disk that waits to be added to the group. */
+  void startNew(int node) throws IOException, InterruptedException {
+    start(node, "node", name(node), "--join=g1", "--grpc=" + grpc(node), "--http=" + http(node));
+    Path log = processes.directory().resolve(name(node) + ".log");
+    await(name(node) + " serves", () -> Files.readString(log).contains(" serves: "));
+  }
+
+  private void start(int node, String... arguments) throws IOException {
+    List<String> command = environment.flotilla(arguments);
+    command.addAll(List.of("--cluster=" + file, memory));
+    running.put(
+        node,
+        processes.start(name(node), caps == null ? command : caps.confine(command), Map.of()));
+  }
+
+  private void await(String what, Await.Condition condition)
+      throws IOException, InterruptedException {
+    Await.until(
+        what,
+        START_LIMIT,
+        () -> {
+          checkAlive();
+          return condition.holds();
+        });
+  }
+
+  /** Runs a command of {@code flotilla} on this cluster, and returns its output. */
+  String command(String... arguments) throws IOException, InterruptedException {
+    List<String> command = environment.flotilla(arguments);
+    command.add("--cluster=" + file);
+    return processes.run(arguments[0], command, Map.of(), COMMAND_LIMIT);
+  }
+
+  /** Kills all processes, so that the nodes have to recover from their logs. */
+  void killAll() throws IOException, InterruptedException {
+    for (int node : new ArrayList<>(running.keySet())) {
+      kill(node);
+    }
+  }
+
+  void kill(int node) throws IOException, InterruptedException {
+    Process process = Objects.requireNonNull(running.get(node));
+    ProcessUsage used = ProcessUsage.of(process.pid());
+    checkAlive();
+    if (node == BALANCER) {
+      endedBalancers = endedBalancers.plus(used);
+    } else {
+      endedNodes = endedNodes.plus(used);
+    }
+    running.remove(node);
+    process.destroyForcibly().waitFor();
+  }
+
+  /**
+   * @throws IOException when a process has ended by itself; 137 is the exit code of one that the
+   *     kernel has killed at its cap
+   */
+  void checkAlive() throws IOException {
+    for (Map.Entry<Integer, Process> each : running.entrySet()) {
+      if (!each.getValue().isAlive()) {
+        throw new IOException(
+            name(each.getKey()) + " has ended with exit code " + each.getValue().exitValue());
+      }
+    }
+  }
+
+  ProcessUsage usageOfNodes() {
+    return endedNodes.plus(usage(false));
+  }
+
+  ProcessUsage usageOfBalancer() {
+    return endedBalancers.plus(usage(true));
+  }
+
+  private ProcessUsage usage(boolean ofBalancer) {
+    return ProcessUsage.of(
+        running.entrySet().stream()
+            .filter(each -> (each.getKey() == BALANCER) == ofBalancer)
+            .map(each -> each.getValue().pid())
+            .toList());
+  }
+}

@@ -1,0 +1,90 @@
+package dev.flotilla.bench.report;
+
+import static dev.flotilla.bench.report.MarkdownText.format;
+
+import dev.flotilla.bench.report.LargeResult.Phase;
+import dev.flotilla.bench.report.LargeResult.Setup;
+import dev.flotilla.bench.report.LargeResult.Step;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+
+/** Writes the results of {@code bench/large/run}. */
+public final class LargePage {
+  private static final double MIB = 1 << 20;
+
+  private LargePage() {}
+
+  static String sections(List<LargeResult> results) {
+    return results.isEmpty()
+        ? "No run has been stored.\n"
+        : results.stream().map(LargePage::section).collect(Collectors.joining("\n"));
+  }
+
+  /** One run's conditions, figures and verdict. */
+  public static String section(LargeResult result) {
+    Setup setup = result.setup();
+    MarkdownText text = new MarkdownText();
+    text.paragraph("## %s", title(setup));
+    text.paragraph(
+        "Commit `%s`, %s, %s. The group has %d replicas, and values have %d bytes. Each cell has the figure at %,d keys, and then that at %,d.",
+        setup.commit(),
+        setup.date(),
+        setup.machine(),
+        setup.replicas(),
+        setup.valueBytes(),
+        setup.keys() / LargeResult.GROWTH,
+        setup.keys());
+    text.table(
+        1,
+        "phase",
+        "time, s",
+        "processor time, s",
+        "written, MiB",
+        "peak of a node, MiB",
+        "of the balancer");
+    for (Phase phase : Phase.values()) {
+      text.row(
+          phase.label(),
+          pair(result, phase, "%,.1f", Step::seconds),
+          pair(result, phase, "%,.1f", Step::cpuSeconds),
+          pair(result, phase, "%,.0f", step -> step.writtenBytes() / MIB),
+          pair(result, phase, "%,.0f", step -> step.nodePeakBytes() / MIB),
+          pair(result, phase, "%,.0f", step -> step.balancerPeakBytes() / MIB));
+    }
+    text.paragraph(
+        "The load's write amplification, with the Raft log, is %s. The limits %s.",
+        pair(result, Phase.LOAD, "%.1f", step -> amplification(setup, step)), verdict(result));
+    return text.toString();
+  }
+
+  /** The bytes that one replica writes for each byte of keys and values. */
+  private static double amplification(Setup setup, Step step) {
+    return step.writtenBytes()
+        / (setup.dataBytes() * (double) step.keys() / setup.keys())
+        / setup.replicas();
+  }
+
+  static String title(Setup setup) {
+    return format(
+        "%,d keys with `memory` at %,d MiB%s",
+        setup.keys(), setup.memoryMib(), setup.hardCap() ? ", under a hard cap" : "");
+  }
+
+  static String verdict(LargeResult result) {
+    List<String> violations = result.violations();
+    return violations.isEmpty() ? "hold" : "do not hold: " + String.join("; ", violations);
+  }
+
+  private static String pair(
+      LargeResult result, Phase phase, String format, ToDoubleFunction<Step> figure) {
+    return cell(result.atTenth(phase), format, figure)
+        + " → "
+        + cell(result.atFullSize(phase), format, figure);
+  }
+
+  private static String cell(Optional<Step> step, String format, ToDoubleFunction<Step> figure) {
+    return step.map(found -> format(format, figure.applyAsDouble(found))).orElse("–");
+  }
+}

@@ -1,0 +1,61 @@
+package dev.flotilla.bench.report;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+
+/** Builds a page out of paragraphs and tables. */
+final class MarkdownText {
+  private static final int WIDTH = 120;
+
+  private final StringBuilder text = new StringBuilder();
+
+  /** Adds a heading or a paragraph, and wraps it. */
+  void paragraph(String format, Object... arguments) {
+    separate();
+    int lineStart = text.length();
+    for (String word : format(format, arguments).strip().split("\\s+", -1)) {
+      if (text.length() - lineStart + word.length() >= WIDTH) {
+        lineStart = text.append('\n').length();
+      }
+      text.append(text.length() == lineStart ? "" : " ").append(word);
+    }
+    text.append('\n');
+  }
+
+  /**
+   * Begins a table.
+   *
+   * @param labels how many of the first columns hold text; the others hold figures
+   */
+  void table(int labels, String... heads) {
+    separate();
+    row(heads);
+    List<String> rules = new ArrayList<>(Collections.nCopies(labels, "---"));
+    rules.addAll(Collections.nCopies(heads.length - labels, "---:"));
+    row(rules.toArray(String[]::new));
+  }
+
+  void row(String... cells) {
+    text.append("| ").append(String.join(" | ", cells)).append(" |\n");
+  }
+
+  private void separate() {
+    text.append(text.isEmpty() ? "" : "\n");
+  }
+
+  static String format(String format, Object... arguments) {
+    return String.format(Locale.ROOT, format, arguments);
+  }
+
+  /** A figure with about three digits that matter: 0.72, 3.14, 31.4, 314, 31,416. */
+  static String figure(double value) {
+    return format(value < 9.995 ? "%.2f" : value < 99.95 ? "%.1f" : "%,.0f", value);
+  }
+
+  @Override
+  public String toString() {
+    return text.toString();
+  }
+}

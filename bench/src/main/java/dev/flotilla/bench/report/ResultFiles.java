@@ -1,0 +1,137 @@
+package dev.flotilla.bench.report;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The stored results in {@code docs/benchmarks}, and the pages that show them. Only the text
+ * between a page's two markers is generated.
+ *
+ * @param root of the repository, or of a copy of its pages
+ */
+public record ResultFiles(Path root) {
+  static final String BEGIN = "<!-- written by bench/run -->\n";
+  static final String END = "<!-- end of what bench/run writes -->\n";
+
+  private static final String README = "README.md";
+  private static final String PAGE = "docs/benchmarks.md";
+  private static final String LARGE_PAGE = "docs/benchmarks/large.md";
+  private static final String FOLDER = "docs/benchmarks";
+  private static final String TARGETS = "targets.jsonl";
+  private static final JsonMapper JSON =
+      JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
+
+  /** Copies the pages to another root, so that a trial leaves the manual alone. */
+  public ResultFiles copyTo(Path other) throws IOException {
+    Files.createDirectories(other.resolve(FOLDER));
+    for (String page : List.of(README, PAGE, LARGE_PAGE)) {
+      Files.copy(root.resolve(page), other.resolve(page), StandardCopyOption.REPLACE_EXISTING);
+    }
+    return new ResultFiles(other);
+  }
+
+  public Path page() {
+    return root.resolve(PAGE);
+  }
+
+  /** The first line of the file has the conditions, and each further one a sample. */
+  public StoredRun read() throws IOException {
+    Path file = root.resolve(FOLDER).resolve(TARGETS);
+    if (!Files.exists(file)) {
+      return StoredRun.NONE;
+    }
+    List<String> lines = Files.readAllLines(file);
+    StoredRun.Conditions conditions =
+        parse(file, lines.isEmpty() ? "" : lines.getFirst(), StoredRun.Conditions.class);
+    List<Sample> samples = new ArrayList<>();
+    for (String line : lines.subList(1, lines.size())) {
+      samples.add(parse(file, line, Sample.class));
+    }
+    return new StoredRun(conditions, samples);
+  }
+
+  public void store(StoredRun run) throws IOException {
+    StringBuilder lines = new StringBuilder(JSON.writeValueAsString(run.conditions())).append('\n');
+    run.samples().forEach(sample -> lines.append(JSON.writeValueAsString(sample)).append('\n'));
+    replace(root.resolve(FOLDER).resolve(TARGETS), lines.toString());
+  }
+
+  /** Replaces an earlier run with the same memory and cap. */
+  public void store(LargeResult result) throws IOException {
+    String name =
+        "large-"
+            + result.setup().memoryMib()
+            + (result.setup().hardCap() ? "-capped" : "")
+            + ".json";
+    replace(
+        root.resolve(FOLDER).resolve(name),
+        JSON.writerWithDefaultPrettyPrinter().writeValueAsString(result) + "\n");
+  }
+
+  /** Writes all pages from the stored results. */
+  public void render() throws IOException {
+    for (Map.Entry<Path, String> page : rendered().entrySet()) {
+      replace(page.getKey(), page.getValue());
+    }
+  }
+
+  /** What each page should hold. */
+  Map<Path, String> rendered() throws IOException {
+    List<LargeResult> large = readLarge();
+    TargetsPage targets = new TargetsPage(read(), large);
+    return Map.ofEntries(
+        filled(PAGE, targets.page()),
+        filled(README, targets.readme()),
+        filled(LARGE_PAGE, LargePage.sections(large)));
+  }
+
+  private Map.Entry<Path, String> filled(String name, String generated) throws IOException {
+    Path page = root.resolve(name);
+    String text = Files.readString(page);
+    int begin = text.indexOf(BEGIN);
+    int end = text.indexOf(END);
+    if (begin < 0 || end < begin) {
+      throw new IOException(page + " lacks the lines " + BEGIN.strip() + " and " + END.strip());
+    }
+    return Map.entry(
+        page, text.substring(0, begin) + BEGIN + "\n" + generated + "\n" + text.substring(end));
+  }
+
+  private List<LargeResult> readLarge() throws IOException {
+    List<LargeResult> results = new ArrayList<>();
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(root.resolve(FOLDER), "large-*.json")) {
+      for (Path file : files) {
+        results.add(parse(file, Files.readString(file), LargeResult.class));
+      }
+    }
+    results.sort(
+        Comparator.comparingInt((LargeResult result) -> result.setup().memoryMib())
+            .thenComparing(result -> result.setup().hardCap()));
+    return results;
+  }
+
+  private static <T> T parse(Path file, String json, Class<T> type) throws IOException {
+    try {
+      return JSON.readValue(json, type);
+    } catch (JacksonException e) {
+      throw new IOException(file + " does not hold results: " + e.getOriginalMessage(), e);
+    }
+  }
+
+  /** An interrupted run leaves either the old file or the new one. */
+  private static void replace(Path file, String text) throws IOException {
+    Path next = Files.writeString(file.resolveSibling(file.getFileName() + ".next"), text);
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+}

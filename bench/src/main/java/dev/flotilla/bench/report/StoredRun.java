@@ -1,0 +1,60 @@
+package dev.flotilla.bench.report;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+
+/** The results of {@code bench/run}, all from one commit. */
+public record StoredRun(Conditions conditions, List<Sample> samples) {
+  /** Before the first run. */
+  static final StoredRun NONE =
+      new StoredRun(new Conditions("", "", "", "", "", Map.of()), List.of());
+
+  /**
+   * @param memory the setting of Flotilla's processes
+   * @param versions of the other programs, by their names
+   */
+  public record Conditions(
+      String commit,
+      String date,
+      String machine,
+      String java,
+      String memory,
+      Map<String, String> versions) {}
+
+  /** These results with all rounds of one experiment replaced. */
+  public StoredRun with(Experiment experiment, List<Sample> measured) {
+    return new StoredRun(
+        conditions,
+        Stream.concat(
+                samples.stream().filter(sample -> sample.experiment() != experiment),
+                measured.stream())
+            .sorted(Comparator.comparing(Sample::experiment))
+            .toList());
+  }
+
+  Stream<Sample> samples(Experiment experiment, Subject subject) {
+    return samples.stream()
+        .filter(sample -> sample.experiment() == experiment && sample.subject() == subject);
+  }
+
+  Optional<Spread> spread(Experiment experiment, Subject subject, ToDoubleFunction<Sample> figure) {
+    return Spread.of(samples(experiment, subject).mapToDouble(figure));
+  }
+
+  /** The machine's speed drifts, so each turn is divided by the other's turn of the same round. */
+  Optional<Spread> ratio(
+      Experiment experiment, Subject subject, Subject against, ToDoubleFunction<Sample> figure) {
+    return Spread.of(
+        samples(experiment, subject)
+            .flatMapToDouble(ours ->
+                samples(experiment, against)
+                    .filter(theirs ->
+                        theirs.round() == ours.round() && figure.applyAsDouble(theirs) > 0)
+                    .mapToDouble(
+                        theirs -> figure.applyAsDouble(ours) / figure.applyAsDouble(theirs))));
+  }
+}

@@ -1,0 +1,27 @@
+package dev.flotilla.bench.report;
+
+/** What an experiment compares: a system, or a way to use one. Stored results hold these names. */
+public enum Subject {
+  FLOTILLA("Flotilla"),
+  ETCD("etcd"),
+  RHEAKV("RheaKV"),
+  BASELINE("commit `1f050935`"),
+  SMALL_DATA("300,000 keys"),
+  LARGE_DATA("3 million keys"),
+  ONE_GROUP("one group"),
+  MANY_GROUPS("128 groups"),
+  SINGLE_WRITES("single form posts"),
+  HTTP_BATCHES("`/v1/kv:batch`"),
+  EXECUTE_ALL("`executeAll`"),
+  IMPORT("`flotilla import`");
+
+  private final String title;
+
+  Subject(String title) {
+    this.title = title;
+  }
+
+  String title() {
+    return title;
+  }
+}

@@ -1,0 +1,79 @@
+package dev.flotilla.bench.targets;
+
+import dev.flotilla.bench.compare.client.EtcdDrivers;
+import dev.flotilla.bench.compare.client.TurnClient;
+import dev.flotilla.bench.compare.server.Await;
+import dev.flotilla.bench.compare.server.FlotillaStarter;
+import dev.flotilla.bench.compare.server.Processes;
+import dev.flotilla.bench.compare.server.Starter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The running servers of one system, and what has been done to them. */
+final class Deployment {
+  private static final Duration ELECTION_LIMIT = Duration.ofMinutes(1);
+
+  final Processes processes;
+  final Starter.Servers servers;
+
+  /** The loads and warm-ups that need not be repeated. */
+  final Set<String> done = new HashSet<>();
+
+  @Nullable TurnClient client;
+
+  Deployment(Processes processes, Starter.Servers servers) {
+    this.processes = processes;
+    this.servers = servers;
+  }
+
+  List<Long> pids() {
+    return servers.pids();
+  }
+
+  boolean isWhole() {
+    return pids().stream().allMatch(pid -> ProcessHandle.of(pid).isPresent());
+  }
+
+  /** The host:port of Flotilla's balancer, or of the only server. */
+  String address() {
+    return servers.addresses().getFirst();
+  }
+
+  /** Flotilla's data directory. */
+  Path data() {
+    return processes.directory().resolve(FlotillaStarter.DATA);
+  }
+
+  /** Flotilla's list of its processes. */
+  JsonNode clusterFile() throws IOException {
+    return JsonMapper.shared().readTree(Files.readString(data().resolve("cluster.json")));
+  }
+
+  /** The host:port at which Flotilla serves etcd's clients. */
+  String etcdPort() throws IOException {
+    return clusterFile().path("balancer").required("etcd").asString();
+  }
+
+  /** The host:port of etcd's leader, once there is one. */
+  String etcdLeader() throws IOException, InterruptedException {
+    Await.until(
+        "etcd has a leader",
+        ELECTION_LIMIT,
+        () -> {
+          try {
+            return !EtcdDrivers.leader(servers.addresses()).isEmpty();
+          } catch (IOException e) {
+            return false;
+          }
+        });
+    return EtcdDrivers.leader(servers.addresses());
+  }
+}

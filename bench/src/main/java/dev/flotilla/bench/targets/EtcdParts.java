@@ -1,0 +1,157 @@
+package dev.flotilla.bench.targets;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.flotilla.bench.bulk.BulkKeys;
+import dev.flotilla.bench.compare.client.EtcdDrivers;
+import dev.flotilla.bench.compare.client.FlotillaDrivers;
+import dev.flotilla.bench.compare.client.Trial.Cell;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.load.Pace;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.targets.Testbed.Kind;
+import dev.flotilla.bench.targets.Turns.Entrant;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The parts that compare Flotilla with etcd.
+ *
+ * @param kubeApiServer the program
+ */
+record EtcdParts(
+    Testbed testbed, Turns turns, JavaClients clients, Scale scale, String kubeApiServer) {
+  // The names of warm-ups that several parts need.
+  static final String HTTP_WRITES = "HTTP writes";
+  static final String HTTP_READS = "HTTP reads";
+
+  private static final int CREATES = 2_000;
+  private static final int BACKLOG = 1_000_000;
+  private static final ByteString KEY = ByteString.copyFromUtf8("bench");
+  private static final PutRequest PUT =
+      PutRequest.newBuilder()
+          .setKey(KEY)
+          .setValue(ByteString.copyFromUtf8(new BulkKeys(Scale.VALUE_BYTES).value(0)))
+          .build();
+
+  void http() throws IOException, InterruptedException {
+    Deployment flotilla = testbed.get(Kind.FLOTILLA);
+    Deployment etcd = testbed.get(Kind.ETCD);
+    turns.warmUp(
+        flotilla, "all keys", 1, clients.load(Kind.FLOTILLA, FlotillaDrivers.STREAM, Mix.SET));
+    turns.warmUp(etcd, "all keys", 1, clients.load(Kind.ETCD, EtcdDrivers.SHARED, Mix.SET));
+    int keys = scale.count(Scale.KEYS);
+    Wrk forms = new Wrk(flotilla.processes, flotilla.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
+    Wrk json = new Wrk(etcd.processes, etcd.etcdLeader(), Wrk.JSON, keys, Scale.VALUE_BYTES);
+
+    turns.warmUp(flotilla, HTTP_WRITES, 90, forms::writes);
+    turns.warmUp(flotilla, "smaller values", 3, forms::writes);
+    List<Sample> writes =
+        turns.measure(
+            Experiment.HTTP_WRITES,
+            4,
+            List.of(
+                new Entrant(Subject.FLOTILLA, flotilla, forms::writes),
+                new Entrant(Subject.ETCD, etcd, json::writes)));
+    turns.warmUp(flotilla, HTTP_READS, 15, forms::checkedReads);
+    turns.warmUp(flotilla, "checked reads", 2, forms::checkedReads);
+    turns.warmUp(etcd, "checked reads", 1, json::checkedReads);
+    turns.measure(
+        Experiment.HTTP_READS,
+        4,
+        List.of(
+            new Entrant(Subject.FLOTILLA, flotilla, forms::reads),
+            new Entrant(Subject.ETCD, etcd, json::reads)));
+
+    double[] rates =
+        writes.stream()
+            .filter(sample -> sample.subject() == Subject.ETCD)
+            .mapToDouble(Sample::perSecond)
+            .sorted()
+            .toArray();
+    Pace half = new Pace(rates[rates.length / 2] / 2, false, BACKLOG);
+    // At the full rate, so that the load generator's own code is compiled.
+    turns.warmUp(
+        flotilla, "the form driver", 4, clients.load(Kind.FLOTILLA, FlotillaDrivers.FORM, Mix.SET));
+    turns.warmUp(etcd, "the JSON driver", 4, clients.load(Kind.ETCD, EtcdDrivers.JSON, Mix.SET));
+    turns.measure(
+        Experiment.OPEN_LOOP,
+        7,
+        List.of(
+            new Entrant(
+                Subject.FLOTILLA, flotilla, openLoop(Kind.FLOTILLA, FlotillaDrivers.FORM, half)),
+            new Entrant(Subject.ETCD, etcd, openLoop(Kind.ETCD, EtcdDrivers.JSON, half))));
+  }
+
+  private Reading.Generator openLoop(Kind kind, String clientType, Pace pace)
+      throws IOException, InterruptedException {
+    return clients.load(kind, new Cell(clientType, Mix.SET, Scale.CLIENTS), pace, 1);
+  }
+
+  void grpc() throws IOException, InterruptedException {
+    warmUpPuts();
+    measureCalls(Experiment.GRPC_PUTS, "Put", PUT, 4);
+    RangeRequest range = RangeRequest.newBuilder().setKey(KEY).build();
+    Deployment flotilla = testbed.get(Kind.FLOTILLA);
+    turns.warmUp(
+        flotilla,
+        "ranges",
+        12,
+        H2load.grpc(flotilla.processes, flotilla.etcdPort(), "Range", range, 0)::forSeconds);
+    measureCalls(Experiment.GRPC_RANGES, "Range", range, Scale.VALUE_BYTES);
+  }
+
+  private void warmUpPuts() throws IOException, InterruptedException {
+    Deployment flotilla = testbed.get(Kind.FLOTILLA);
+    int seconds = flotilla.done.contains(HTTP_WRITES) ? 30 : 90;
+    turns.warmUp(
+        flotilla,
+        "puts",
+        seconds,
+        H2load.grpc(flotilla.processes, flotilla.etcdPort(), "Put", PUT, 0)::forSeconds);
+  }
+
+  private void measureCalls(
+      Experiment experiment, String method, MessageLite request, int answerBytes)
+      throws IOException, InterruptedException {
+    Deployment flotilla = testbed.get(Kind.FLOTILLA);
+    Deployment etcd = testbed.get(Kind.ETCD);
+    H2load ours =
+        H2load.grpc(flotilla.processes, flotilla.etcdPort(), method, request, answerBytes);
+    H2load theirs = H2load.grpc(etcd.processes, etcd.etcdLeader(), method, request, answerBytes);
+    turns.measure(
+        experiment,
+        4,
+        List.of(
+            new Entrant(Subject.FLOTILLA, flotilla, ours::forSeconds),
+            new Entrant(Subject.ETCD, etcd, theirs::forSeconds)));
+  }
+
+  void kubernetes() throws IOException, InterruptedException {
+    warmUpPuts();
+    Deployment flotilla = testbed.get(Kind.FLOTILLA);
+    Deployment etcd = testbed.get(Kind.ETCD);
+    turns.measure(
+        Experiment.KUBERNETES,
+        2,
+        List.of(
+            creates(Subject.FLOTILLA, Kind.KUBERNETES_ON_FLOTILLA, flotilla, flotilla.etcdPort()),
+            creates(Subject.ETCD, Kind.KUBERNETES_ON_ETCD, etcd, etcd.etcdLeader())));
+  }
+
+  /** Both servers get the same warm-up, so that they hold the same number of objects. */
+  private Entrant creates(Subject subject, Kind kind, Deployment store, String address)
+      throws IOException, InterruptedException {
+    Deployment server =
+        testbed.start(kind, new KubernetesStarter(kubeApiServer, address, kind.portOffset));
+    H2load creates = KubernetesStarter.creates(server);
+    turns.warmUp(server, "creates", 0, _ -> creates.forRequests(scale.count(3 * CREATES)));
+    List<Long> pids = Stream.concat(store.pids().stream(), server.pids().stream()).toList();
+    return new Entrant(subject, pids, _ -> creates.forRequests(scale.count(CREATES)));
+  }
+}

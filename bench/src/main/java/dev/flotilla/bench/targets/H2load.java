@@ -1,0 +1,92 @@
+package dev.flotilla.bench.targets;
+
+import com.google.protobuf.MessageLite;
+import dev.flotilla.bench.compare.server.Processes;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * One HTTP/2 request, repeated by the program h2load. Each client has its own connection.
+ *
+ * @param arguments the headers, the body's file and the URL
+ * @param minAnswerBytes the least that the body of a success has
+ */
+record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final int GRPC_PREFIX_BYTES = 5;
+  private static final Pattern RESULT =
+      Pattern.compile(
+          "finished in ([0-9.]+)(s|ms|us),.* (\\d+) succeeded, (\\d+) failed.*\\((\\d+)\\) data",
+          Pattern.DOTALL);
+
+  /** A call of etcd's service KV, whose answer has at least this many bytes. */
+  static H2load grpc(
+      Processes processes, String address, String method, MessageLite request, int answerBytes)
+      throws IOException {
+    byte[] message = request.toByteArray();
+    Path body = processes.directory().resolve(method + ".bin");
+    Files.write(
+        body,
+        ByteBuffer.allocate(GRPC_PREFIX_BYTES + message.length)
+            .put((byte) 0)
+            .putInt(message.length)
+            .put(message)
+            .array());
+    return new H2load(
+        processes,
+        List.of(
+            "--header=content-type: application/grpc",
+            "--header=te: trailers",
+            "--data=" + body,
+            "http://" + address + "/etcdserverpb.KV/" + method),
+        GRPC_PREFIX_BYTES + answerBytes);
+  }
+
+  Reading forSeconds(int seconds) throws IOException, InterruptedException {
+    return run(Scale.CLIENTS, "--duration=" + seconds);
+  }
+
+  Reading forRequests(int requests) throws IOException, InterruptedException {
+    return run(Math.min(Scale.CLIENTS, requests), "--requests=" + requests);
+  }
+
+  private Reading run(int clients, String amount) throws IOException, InterruptedException {
+    List<String> command =
+        new ArrayList<>(
+            List.of("h2load", "--clients=" + clients, "--max-concurrent-streams=1", amount));
+    command.addAll(arguments);
+    return parse(processes.run("h2load", command, Map.of(), LIMIT), minAnswerBytes);
+  }
+
+  /** A gRPC error has the status 200 too. It has no body, so the bytes give it away. */
+  static Reading parse(String output, int minAnswerBytes) throws IOException {
+    Matcher result = RESULT.matcher(output);
+    if (!result.find()) {
+      throw new IOException("h2load has printed no result: " + output);
+    }
+    double unit =
+        switch (result.group(2)) {
+          case "us" -> 1e-6;
+          case "ms" -> 1e-3;
+          default -> 1;
+        };
+    double seconds = Double.parseDouble(result.group(1)) * unit;
+    long answered = Long.parseLong(result.group(3));
+    long succeeded = Math.min(answered, Long.parseLong(result.group(5)) / minAnswerBytes);
+    return new Reading(
+        succeeded / seconds,
+        seconds,
+        0,
+        0,
+        0,
+        Long.parseLong(result.group(4)) + answered - succeeded);
+  }
+}

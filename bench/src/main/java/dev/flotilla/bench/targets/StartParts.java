@@ -1,0 +1,107 @@
+package dev.flotilla.bench.targets;
+
+import dev.flotilla.bench.compare.server.Await;
+import dev.flotilla.bench.compare.server.LocalHttp;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.targets.Testbed.Kind;
+import dev.flotilla.bench.targets.Turns.Entrant;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The parts in which processes end and start. */
+record StartParts(Testbed testbed, Turns turns, Scale scale) {
+  private static final Duration LIMIT = Duration.ofMinutes(1);
+
+  /** Kills the leader, waits for a write, and starts that node again. */
+  void failover() throws IOException, InterruptedException {
+    Deployment cluster = testbed.get(Kind.FLOTILLA);
+    List<Sample> samples = new ArrayList<>();
+    int kills = 2 * scale.rounds() - 1;
+    for (int kill = 1; kill <= kills; kill++) {
+      awaitWrite(cluster);
+      JsonNode leader = leader(cluster);
+      samples.add(
+          turns.take(
+              Experiment.FAILOVER,
+              kill,
+              0,
+              new Entrant(Subject.FLOTILLA, List.of(), _ -> kill(cluster, leader))));
+      String name = leader.path("name").asString();
+      cluster.processes.start(
+          name,
+          testbed.environment.flotilla("node", name, "--cluster=" + cluster.data()),
+          testbed.variables());
+      Await.until(
+          name + " is ready", LIMIT, () -> LocalHttp.isReady(leader.path("http").asString()));
+    }
+    turns.store(Experiment.FAILOVER, samples);
+  }
+
+  /** The entry in the cluster's list of processes. */
+  private static JsonNode leader(Deployment cluster) throws IOException, InterruptedException {
+    for (JsonNode node : cluster.clusterFile().path("nodes")) {
+      String status =
+          LocalHttp.send("GET", node.path("http").asString(), "/raft/status", "").body();
+      for (JsonNode replica : JsonMapper.shared().readTree(status).path("groups")) {
+        if (replica.path("group").asString().equals("g1")
+            && replica.path("state").asString().equalsIgnoreCase("leader")) {
+          return node;
+        }
+      }
+    }
+    throw new IOException("no node leads g1");
+  }
+
+  private static Reading kill(Deployment cluster, JsonNode node)
+      throws IOException, InterruptedException {
+    ProcessHandle process =
+        ProcessHandle.current()
+            .descendants()
+            .filter(descendant -> descendant.pid() == node.path("pid").asLong())
+            .findFirst()
+            .orElseThrow(() -> new IOException("the leader is no process of this run: " + node));
+    long startNanos = System.nanoTime();
+    process.destroyForcibly();
+    awaitWrite(cluster);
+    return Reading.of(1, startNanos, 0);
+  }
+
+  private static void awaitWrite(Deployment cluster) throws IOException, InterruptedException {
+    Await.until(
+        "a write succeeds",
+        LIMIT,
+        () ->
+            LocalHttp.send("PUT", cluster.address(), "/v1/kv/failover", "1").statusCode() / 100
+                == 2);
+  }
+
+  /** Each turn has the machine to itself. */
+  void start() throws IOException, InterruptedException {
+    List<Sample> samples = new ArrayList<>();
+    for (int round = 1; round <= scale.rounds(); round++) {
+      for (Subject subject : Turns.inOrder(round, List.of(Subject.FLOTILLA, Subject.ETCD))) {
+        testbed.keepOnly(Set.of());
+        boolean isEtcd = subject == Subject.ETCD;
+        Deployment cluster = testbed.get(isEtcd ? Kind.ETCD : Kind.FLOTILLA);
+        Wrk wrk =
+            new Wrk(
+                cluster.processes,
+                isEtcd ? cluster.etcdLeader() : cluster.address(),
+                isEtcd ? Wrk.JSON : Wrk.FORM,
+                Scale.KEYS,
+                Scale.VALUE_BYTES);
+        samples.add(
+            turns.take(
+                Experiment.FIRST_SECONDS, round, 10, new Entrant(subject, cluster, wrk::writes)));
+      }
+    }
+    turns.store(Experiment.FIRST_SECONDS, samples);
+  }
+}

@@ -1,0 +1,108 @@
+package dev.flotilla.bench.targets;
+
+import static dev.flotilla.bench.compare.client.FlotillaDrivers.STREAM;
+
+import dev.flotilla.bench.compare.client.EtcdDrivers;
+import dev.flotilla.bench.compare.client.FlotillaDrivers;
+import dev.flotilla.bench.compare.client.Trial.Cell;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.load.Pace;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.targets.Testbed.Kind;
+import dev.flotilla.bench.targets.Turns.Entrant;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The parts that use Flotilla's native stream. */
+record StreamParts(Testbed testbed, Turns turns, JavaClients clients) {
+
+  /** A system with its names for a shared connection, and for one for each client. */
+  private record Rival(Subject subject, Kind kind, String shared, String separate) {}
+
+  private static final List<Rival> RIVALS =
+      List.of(
+          new Rival(Subject.FLOTILLA, Kind.FLOTILLA, STREAM, FlotillaDrivers.STREAM_SEPARATE),
+          new Rival(Subject.ETCD, Kind.ETCD, EtcdDrivers.SHARED, EtcdDrivers.SEPARATE),
+          new Rival(Subject.RHEAKV, Kind.RHEAKV, "batched", "separate"));
+
+  void groups() throws IOException, InterruptedException {
+    warmUpFlotilla(Mix.SET);
+    warmUp(Kind.MANY_GROUPS, STREAM, Mix.SET, 50);
+    turns.measure(
+        Experiment.GROUP_WRITES,
+        5,
+        List.of(
+            entrant(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET),
+            entrant(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET)));
+  }
+
+  void stream() throws IOException, InterruptedException {
+    for (Mix work : List.of(Mix.SET, Mix.GET)) {
+      warmUpFlotilla(work);
+      warmUp(Kind.BASELINE, STREAM, work, work == Mix.SET ? 55 : 10);
+      turns.measure(
+          work == Mix.SET ? Experiment.STREAM_WRITES : Experiment.STREAM_READS,
+          4,
+          List.of(
+              entrant(Subject.FLOTILLA, Kind.FLOTILLA, STREAM, work),
+              entrant(Subject.BASELINE, Kind.BASELINE, STREAM, work)));
+    }
+  }
+
+  void rivals() throws IOException, InterruptedException {
+    warmUpFlotilla(Mix.SET);
+    warmUpFlotilla(Mix.GET);
+    warmUp(Kind.RHEAKV, "batched", Mix.SET, 35);
+    warmUp(Kind.RHEAKV, "separate", Mix.SET, 15);
+    warmUp(Kind.RHEAKV, "batched", Mix.GET, 8);
+    warmUp(Kind.RHEAKV, "separate", Mix.GET, 5);
+    // etcd needs none, but its client in Java does.
+    warmUp(Kind.ETCD, EtcdDrivers.SHARED, Mix.SET, 4);
+    warmUp(Kind.ETCD, EtcdDrivers.SEPARATE, Mix.GET, 4);
+    warmUp(Kind.FLOTILLA, FlotillaDrivers.STREAM_SEPARATE, Mix.SET, 4);
+    compare(Experiment.SHARED_WRITES, true, Mix.SET);
+    compare(Experiment.SHARED_READS, true, Mix.GET);
+    compare(Experiment.SEPARATE_WRITES, false, Mix.SET);
+    compare(Experiment.SEPARATE_READS, false, Mix.GET);
+    List<Entrant> alone = new ArrayList<>();
+    for (Rival rival : RIVALS) {
+      Reading.Generator load =
+          clients.load(rival.kind(), new Cell(rival.shared(), Mix.SET, 1), Pace.CLOSED, 0.1);
+      alone.add(new Entrant(rival.subject(), testbed.get(rival.kind()), load));
+    }
+    turns.measure(Experiment.SINGLE_WRITE, 1, alone);
+  }
+
+  private void compare(Experiment experiment, boolean isShared, Mix work)
+      throws IOException, InterruptedException {
+    List<Entrant> entrants = new ArrayList<>();
+    for (Rival rival : RIVALS) {
+      entrants.add(
+          entrant(
+              rival.subject(), rival.kind(), isShared ? rival.shared() : rival.separate(), work));
+    }
+    turns.measure(experiment, 2, entrants);
+  }
+
+  /** Nodes that have served a balancer are warm, and only the client is not. */
+  private void warmUpFlotilla(Mix work) throws IOException, InterruptedException {
+    boolean isWarm = testbed.get(Kind.FLOTILLA).done.contains(EtcdParts.HTTP_WRITES);
+    warmUp(Kind.FLOTILLA, STREAM, work, work == Mix.GET ? 6 : isWarm ? 12 : 55);
+  }
+
+  private void warmUp(Kind kind, String clientType, Mix work, int seconds)
+      throws IOException, InterruptedException {
+    turns.warmUp(
+        testbed.get(kind),
+        clientType + " " + work.label(),
+        seconds,
+        clients.load(kind, clientType, work));
+  }
+
+  private Entrant entrant(Subject subject, Kind kind, String clientType, Mix work)
+      throws IOException, InterruptedException {
+    return new Entrant(subject, testbed.get(kind), clients.load(kind, clientType, work));
+  }
+}

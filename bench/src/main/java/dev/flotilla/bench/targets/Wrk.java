@@ -1,0 +1,83 @@
+package dev.flotilla.bench.targets;
+
+import dev.flotilla.bench.compare.server.Processes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * HTTP requests for random keys, by the program wrk.
+ *
+ * @param protocol {@link #FORM} or {@link #JSON}
+ */
+record Wrk(Processes processes, String address, String protocol, int keys, int valueBytes) {
+  static final String FORM = "form";
+  static final String JSON = "json";
+
+  private static final String SCRIPT = "requests.lua";
+  private static final Pattern RESULT =
+      Pattern.compile("result (\\d+) (\\S+) (\\S+) (\\S+) (\\d+) (\\d+)");
+
+  Reading writes(int seconds) throws IOException, InterruptedException {
+    return run("writes", seconds);
+  }
+
+  Reading reads(int seconds) throws IOException, InterruptedException {
+    return run("reads", seconds);
+  }
+
+  /** Slower than {@link #reads}, and fails if a key is absent. */
+  Reading checkedReads(int seconds) throws IOException, InterruptedException {
+    return run("checked-reads", seconds);
+  }
+
+  private Reading run(String work, int seconds) throws IOException, InterruptedException {
+    Path script = processes.directory().resolve(SCRIPT);
+    try (InputStream text = Objects.requireNonNull(Wrk.class.getResourceAsStream(SCRIPT))) {
+      Files.write(script, text.readAllBytes());
+    }
+    List<String> command =
+        List.of(
+            "wrk",
+            "--threads=1",
+            "--connections=" + Scale.CLIENTS,
+            "--duration=" + seconds,
+            "--timeout=10",
+            "--script=" + script,
+            "http://" + address,
+            "--",
+            protocol,
+            work,
+            Integer.toString(keys),
+            Integer.toString(valueBytes),
+            // With the same seed, a turn would find the keys of the one before in the caches.
+            Integer.toString(ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE)));
+    return parse(processes.run("wrk", command, Map.of(), Duration.ofSeconds(seconds + 30L)));
+  }
+
+  static Reading parse(String output) throws IOException {
+    Matcher result = RESULT.matcher(output);
+    if (!result.find()) {
+      throw new IOException("wrk has printed no result: " + output);
+    }
+    if (Long.parseLong(result.group(6)) > 0) {
+      throw new IOException(result.group(6) + " reads have not found their key");
+    }
+    double seconds = Double.parseDouble(result.group(2));
+    return new Reading(
+        Long.parseLong(result.group(1)) / seconds,
+        seconds,
+        0,
+        Double.parseDouble(result.group(3)),
+        Double.parseDouble(result.group(4)),
+        Long.parseLong(result.group(5)));
+  }
+}

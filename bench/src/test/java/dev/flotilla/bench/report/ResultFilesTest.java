@@ -1,0 +1,131 @@
+package dev.flotilla.bench.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ResultFilesTest {
+  private static final ResultFiles MANUAL =
+      new ResultFiles(Path.of("..").toAbsolutePath().normalize());
+  private static final StoredRun EMPTY =
+      new StoredRun(
+          new StoredRun.Conditions(
+              "abc12345",
+              "2026-01-02",
+              "2 cores (a model)",
+              "a JVM",
+              "1GiB",
+              Map.of("etcd", "3.4.23")),
+          List.of());
+
+  @TempDir private Path folder;
+
+  @Test
+  void theManualShowsTheStoredResults() throws IOException {
+    assertThat(MANUAL.rendered())
+        .hasSize(3)
+        .allSatisfy((page, text) ->
+            assertThat(page)
+                .content(StandardCharsets.UTF_8)
+                .as("%s; run bench/run --render", page)
+                .isEqualTo(text));
+  }
+
+  @Test
+  void aRatioIsTheMedianOfEachRoundsRatio() throws IOException {
+    // The ratio of the medians would be 4, and miss.
+    String page =
+        page(
+            against(
+                Experiment.HTTP_WRITES,
+                0,
+                new double[] {500, 800, 1_800},
+                new double[] {100, 200, 300}));
+
+    assertThat(page)
+        .contains("| form writes, against etcd's JSON | 5.00 (4.00–6.00) | ≥ 5 | met |")
+        .contains("| writes, HTTP | Flotilla | 3 × 4 s | 800 (500–1,800) |")
+        .contains("| form reads, against etcd's JSON | – | ≥ 8 | not measured |");
+    assertThat(folder.resolve("README.md"))
+        .content()
+        .contains("| Flotilla | etcd 3.4.23 |", "| writes, HTTP | 0.80k | 0.20k | – |");
+  }
+
+  @Test
+  void aRateMissesBelowItsTargetAndALatencyAbove() throws IOException {
+    assertThat(page(against(Experiment.HTTP_READS, 0, new double[] {790}, new double[] {100})))
+        .contains("| ≥ 8 | missed |");
+    assertThat(page(against(Experiment.OPEN_LOOP, 0, new double[] {60}, new double[] {100})))
+        .contains("| ≤ 0.5 | missed |");
+    assertThat(page(against(Experiment.OPEN_LOOP, 0, new double[] {40}, new double[] {100})))
+        .contains("| ≤ 0.5 | met |");
+  }
+
+  @Test
+  void aFailedRequestMissesTheTarget() throws IOException {
+    assertThat(page(against(Experiment.HTTP_READS, 1, new double[] {900}, new double[] {100})))
+        .contains("| ≥ 8 | missed: requests failed |");
+  }
+
+  @Test
+  void aRepeatedExperimentReplacesOnlyItsOwnSamples() throws IOException {
+    List<Sample> reads =
+        against(Experiment.HTTP_READS, 0, new double[] {9}, new double[] {1}).samples();
+    List<Sample> writes =
+        against(Experiment.HTTP_WRITES, 0, new double[] {7}, new double[] {1}).samples();
+    StoredRun first = against(Experiment.HTTP_WRITES, 0, new double[] {5, 5}, new double[] {1, 1});
+    ResultFiles files = MANUAL.copyTo(folder);
+
+    files.store(first.with(Experiment.HTTP_READS, reads).with(Experiment.HTTP_WRITES, writes));
+
+    assertThat(files.read().conditions()).isEqualTo(EMPTY.conditions());
+    assertThat(files.read().samples()).hasSize(4).containsAll(reads).containsAll(writes);
+  }
+
+  @Test
+  void textOutsideOfTheMarkersStays() throws IOException {
+    ResultFiles files = MANUAL.copyTo(folder);
+    Files.writeString(
+        files.page(), "before\n" + ResultFiles.BEGIN + "outdated\n" + ResultFiles.END + "after\n");
+    files.render();
+    assertThat(files.page())
+        .content()
+        .startsWith("before\n")
+        .endsWith("after\n")
+        .doesNotContain("outdated");
+
+    Files.writeString(files.page(), "by hand\n");
+    assertThatThrownBy(files::render).hasMessageContaining("lacks the lines");
+    assertThat(files.page()).hasContent("by hand\n");
+  }
+
+  private String page(StoredRun run) throws IOException {
+    ResultFiles files = MANUAL.copyTo(folder);
+    files.store(run);
+    files.render();
+    return Files.readString(files.page());
+  }
+
+  /** Each figure stands for both the rate and the latency of a round. */
+  private static StoredRun against(
+      Experiment experiment, long failures, double[] ours, double[] etcd) {
+    List<Sample> samples = new ArrayList<>();
+    for (int i = 0; i < ours.length; i++) {
+      samples.add(
+          new Sample(
+              experiment, Subject.FLOTILLA, i + 1, 4, ours[i], 1, ours[i], failures, 50, 300, 0));
+      samples.add(
+          new Sample(experiment, Subject.ETCD, i + 1, 4, etcd[i], 1, etcd[i], 0, 50, 300, 0));
+    }
+    return EMPTY.with(experiment, samples);
+  }
+}
