@@ -75,6 +75,9 @@ public final class LargeMain implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
+  /** A run that the user has ended says nothing about Flotilla, and is not stored. */
+  private volatile boolean interrupted;
+
   /** Ends the process: 0 all holds, 1 failed, 2 usage. */
   public static void main(String[] arguments) {
     CommandLine command = new CommandLine(new LargeMain());
@@ -89,7 +92,7 @@ public final class LargeMain implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     LargeResult result = run(setup());
     spec.commandLine().getOut().println("\n" + LargePage.section(result));
-    if (keys >= STORED_KEYS && replicas == STORED_REPLICAS) {
+    if (keys >= STORED_KEYS && replicas == STORED_REPLICAS && !interrupted) {
       ResultFiles files = new ResultFiles(root);
       files.store(result);
       files.render();
@@ -154,8 +157,9 @@ public final class LargeMain implements Callable<Integer> {
     }
   }
 
-  private static void end(Processes processes, @Nullable ControlGroups caps, PrintWriter log) {
-    processes.close();
+  private void end(Processes processes, @Nullable ControlGroups caps, PrintWriter log) {
+    interrupted = true;
+    processes.kill();
     try {
       if (caps != null) {
         caps.close();

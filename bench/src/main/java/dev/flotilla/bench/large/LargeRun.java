@@ -15,8 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Takes a cluster through all phases at a tenth of the keys, and then at all of them. */
 final class LargeRun {
@@ -99,15 +97,7 @@ final class LargeRun {
     cluster.startNew(node);
     cluster.command(
         "members", "add", "g1", name, "--address=" + cluster.grpc(node), "--timeout=1h");
-    String verdicts = cluster.command("verify", "--timeout=2m", "--output=json");
-    for (JsonNode group :
-        JsonMapper.shared().readTree(verdicts.substring(verdicts.indexOf('{'))).path("groups")) {
-      if (group.path("group").asString().equals("g1")
-          && group.path("same").size() == setup.replicas() + 1) {
-        return;
-      }
-    }
-    throw new IOException(name + " does not have the state of the others: " + verdicts);
+    cluster.awaitSameState();
   }
 
   /** The compactions that a phase leaves behind count towards its usage, but not its time. */

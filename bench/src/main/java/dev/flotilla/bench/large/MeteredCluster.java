@@ -11,13 +11,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The nodes of one group and a balancer, each started as on a server of its own. Their usage is
@@ -136,11 +139,32 @@ final class MeteredCluster {
         });
   }
 
-  /** Runs a command of {@code flotilla} on this cluster, and returns its output. */
-  String command(String... arguments) throws IOException, InterruptedException {
+  /** Waits until all nodes have applied the same entries, and compares their state hashes. */
+  void awaitSameState() throws IOException, InterruptedException {
+    await(
+        "all replicas have applied the same entries",
+        () -> {
+          Set<Long> indexes = new HashSet<>();
+          Set<String> hashes = new HashSet<>();
+          for (int node : running.keySet()) {
+            if (node != BALANCER) {
+              JsonNode replica = LocalHttp.replicaStatus(http(node));
+              indexes.add(replica.required("appliedIndex").asLong());
+              hashes.add(replica.required("stateHash").asString(""));
+            }
+          }
+          if (indexes.size() == 1 && (hashes.size() > 1 || hashes.contains(""))) {
+            throw new IOException("the replicas have the state hashes " + hashes);
+          }
+          return indexes.size() == 1;
+        });
+  }
+
+  /** Runs a command of {@code flotilla} on this cluster. */
+  void command(String... arguments) throws IOException, InterruptedException {
     List<String> command = environment.flotilla(arguments);
     command.add("--cluster=" + file);
-    return processes.run(arguments[0], command, Map.of(), COMMAND_LIMIT);
+    processes.run(arguments[0], command, Map.of(), COMMAND_LIMIT);
   }
 
   /** Kills all processes, so that the nodes have to recover from their logs. */

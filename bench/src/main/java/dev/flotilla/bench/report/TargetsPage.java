@@ -25,7 +25,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
               List.of(Experiment.SIZE_WRITES, Experiment.SIZE_READS)),
           new Question(
               "Loading by batches",
-              "Each turn adds 200,000 keys of 256 bytes to the group that holds 3 million, with two batches of 1,000 in flight. The time of `flotilla import` includes the start of its JVM. The single writes go to 100,000 cached keys of the smaller cluster.",
+              "Each turn adds 200,000 ascending keys with values of 256 bytes to the group that holds 3 million, with two batches of 1,000 in flight. The time of `flotilla import` includes the start of its JVM. The single writes go to 100,000 cached keys of the smaller cluster.",
               List.of(Experiment.LOADING)),
           new Question(
               "Many groups",

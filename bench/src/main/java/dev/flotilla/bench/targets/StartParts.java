@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /** The parts in which processes end and start. */
 record StartParts(Testbed testbed, Turns turns, Scale scale) {
@@ -47,13 +46,9 @@ record StartParts(Testbed testbed, Turns turns, Scale scale) {
   /** The entry in the cluster's list of processes. */
   private static JsonNode leader(Deployment cluster) throws IOException, InterruptedException {
     for (JsonNode node : cluster.clusterFile().path("nodes")) {
-      String status =
-          LocalHttp.send("GET", node.path("http").asString(), "/raft/status", "").body();
-      for (JsonNode replica : JsonMapper.shared().readTree(status).path("groups")) {
-        if (replica.path("group").asString().equals("g1")
-            && replica.path("state").asString().equalsIgnoreCase("leader")) {
-          return node;
-        }
+      JsonNode replica = LocalHttp.replicaStatus(node.path("http").asString());
+      if (replica.path("state").asString("").equalsIgnoreCase("leader")) {
+        return node;
       }
     }
     throw new IOException("no node leads g1");

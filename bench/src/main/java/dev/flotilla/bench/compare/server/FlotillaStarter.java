@@ -24,7 +24,7 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
   public static final String DATA = "data";
 
   private static final int PORTS = 300;
-  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(4);
   private static final long PAUSE_MILLIS = 200;
   private static final String NAME = "up";
   // The supervisor prints this once every group has a leader. A client that connects earlier may

@@ -6,6 +6,9 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
 
 /** Single HTTP requests to the servers of a benchmark. */
 public final class LocalHttp {
@@ -28,6 +31,17 @@ public final class LocalHttp {
             .method(method, HttpRequest.BodyPublishers.ofString(json))
             .build(),
         HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** What a node says about its replica of the group g1; a missing node if it has none. */
+  public static JsonNode replicaStatus(String node) throws IOException, InterruptedException {
+    return JsonMapper.shared()
+        .readTree(send("GET", node, "/raft/status?hash=true", "").body())
+        .path("groups")
+        .valueStream()
+        .filter(replica -> replica.path("group").asString().equals("g1"))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
   }
 
   /** Whether a node or balancer listens and says that it is ready. */
