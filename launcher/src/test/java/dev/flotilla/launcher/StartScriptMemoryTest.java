@@ -58,6 +58,13 @@ final class StartScriptMemoryTest {
   }
 
   @Test
+  void theSmallestNodeUsesNoHugePages() throws Exception {
+    assertThat(start(Map.of(), "node", "--memory", "512MiB").lines())
+        .contains("-Xmx128m")
+        .doesNotContain("-XX:+UseTransparentHugePages");
+  }
+
+  @Test
   void theFlagOverridesTheVariable() throws Exception {
     Map<String, String> variable = Map.of("FLOTILLA_MEMORY", "2GiB");
     assertThat(start(variable, "node").lines()).contains("-Dflotilla.memory=2048");
