@@ -27,6 +27,7 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +40,16 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
       KeyspaceCommand call, Permit permit, CallOptions options) {
     int group = keyspace(call.getGroup());
     Command command = allowed(call.getCommand(), ExchangeCalls.user(permit));
+    Supplier<CompletableFuture<Answer.Builder>> execute =
+        () ->
+            OwnLeases.execute(service, group, command, permit, options)
+                .thenApply(AnswerFormat::ofKeyspace);
     // As at etcd's port, renewals are not rate-limited: a busy user would lose their locks.
     return unless(
         command.hasRenewLeases() ? null : permit.decide(new MvccRequest.Execute(group, command)),
-        () ->
-            OwnLeases.execute(service, group, command, permit, options)
-                .thenApply(AnswerFormat::ofKeyspace));
+        mayReturnValue(command.getTxn())
+            ? () -> ExchangeCalls.withPage(permit, options, execute)
+            : execute);
   }
 
   private static Command allowed(Command sent, String user) {
@@ -66,7 +71,7 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     return command.build();
   }
 
-  /** The answer of such a transaction has at most one key, so it needs no memory reserved. */
+  /** The answer of such a transaction has at most one key. */
   private static boolean isSimple(TxnRequest txn) {
     return isSimple(txn.getSuccessList()) && isSimple(txn.getFailureList());
   }
@@ -78,6 +83,14 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
                 !one.hasRequestTxn()
                     && one.getRequestRange().getRangeEnd().isEmpty()
                     && one.getRequestDeleteRange().getRangeEnd().isEmpty());
+  }
+
+  private static boolean mayReturnValue(TxnRequest txn) {
+    return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+        .anyMatch(one ->
+            one.hasRequestRange()
+                || one.getRequestPut().getPrevKv()
+                || one.getRequestDeleteRange().getPrevKv());
   }
 
   CompletableFuture<Answer.Builder> read(
@@ -115,7 +128,23 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     Supplier<CompletableFuture<Answer.Builder>> read =
         () -> answer(service.execute(request, options));
     return unless(
-        permit.decide(request), large ? () -> ExchangeCalls.withPage(permit, options, read) : read);
+        permit.decide(request),
+        () -> large ? ExchangeCalls.withPage(permit, options, read) : small(permit, options, read));
+  }
+
+  /**
+   * Runs a read that is large only if one value is. Such an answer is kept if there is memory for
+   * it now, and otherwise read again when there is.
+   */
+  private static CompletableFuture<Answer.Builder> small(
+      Permit permit, CallOptions options, Supplier<CompletableFuture<Answer.Builder>> read) {
+    return read.get()
+        .thenCompose(answer -> {
+          int bytes = answer.getRead().getSerializedSize();
+          return bytes <= Gate.SMALL_BYTES || permit.tryReserve(bytes)
+              ? CompletableFuture.completedFuture(answer)
+              : ExchangeCalls.withPage(permit, options, read);
+        });
   }
 
   /** A small query does the waiting, because all callers share the few places for large answers. */

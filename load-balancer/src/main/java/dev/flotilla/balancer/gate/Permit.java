@@ -110,6 +110,11 @@ public final class Permit implements AutoCloseable {
     return bodies.add((long) COPIES * bytes, timeoutNanos);
   }
 
+  /** The same without waiting. */
+  public boolean tryReserve(int bytes) {
+    return bodies.tryAdd((long) COPIES * bytes);
+  }
+
   /** Memory for one more answer, whose size is not known in advance. */
   public AnswerMemory answerMemory() {
     return new AnswerMemory(bodies, largeAnswers, largeTurn, gate.largeMemory.maxCallerBytes());
