@@ -3,6 +3,7 @@ package dev.flotilla.simulation;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;
+import dev.flotilla.raft.replica.ActiveReplicas;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.simulation.Scenario.Store;
 import dev.flotilla.simulation.faults.Fault;
@@ -18,6 +19,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -32,7 +34,12 @@ public final class Scenarios {
 
   public static Scenario draw(long seed, Profile profile) {
     if (profile == Profile.PARALLEL) {
-      Scenario serial = draw(seed, seed % 8 == 0 ? Profile.ELASTIC : Profile.SWARM);
+      Scenario serial =
+          switch (Math.floorMod(seed, 8)) {
+            case 0 -> draw(seed, Profile.ELASTIC);
+            case 4 -> draw(seed, Profile.SWARM, _ -> manyGroups());
+            default -> draw(seed, Profile.SWARM);
+          };
       int threads = 2 << new SplittableRandom(~seed).nextInt(3);
       return serial.withCluster(serial.cluster().withApplyThreads(threads));
     }
@@ -48,8 +55,13 @@ public final class Scenarios {
     if (profile.store == Store.BOTH) {
       return ElasticScenarios.draw(seed, profile);
     }
+    return draw(seed, profile, Scenarios::topology);
+  }
+
+  private static Scenario draw(
+      long seed, Profile profile, Function<SplittableRandom, Topology> topologies) {
     SplittableRandom random = new SplittableRandom(seed);
-    Topology topology = topology(random.split());
+    Topology topology = topologies.apply(random.split());
     LinkConditions links = links(random.split(), profile);
     int chaosMillis = 6_000 + random.nextInt(14_000);
     List<Fault> faults =
@@ -87,6 +99,15 @@ public final class Scenarios {
       hosted.put(group, members);
     }
     return new Topology(nodes, hosted, 1 + random.nextInt(2));
+  }
+
+  /** So many that a pass of a node's loop visits only the replicas with work. */
+  private static Topology manyGroups() {
+    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    for (int group = 1; group <= ActiveReplicas.MIN_REPLICAS; group++) {
+      hosted.put(group, new TreeSet<>(List.of(1, 2, 3)));
+    }
+    return new Topology(3, hosted, 1);
   }
 
   static RaftOptions raft(SplittableRandom random) {
@@ -178,7 +199,7 @@ public final class Scenarios {
     BACKUP(Store.BOTH, backupFaults(), true),
     /** As {@link #ELASTIC}, with writes in batches. */
     BATCHES(Store.BOTH, ELASTIC.faults, true),
-    /** The runs of SWARM, and for every eighth seed of ELASTIC, with groups applied in parallel. */
+    /** As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has many groups. */
     PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), true);
 
     private final Store store;

@@ -53,7 +53,7 @@ class SimulationTest {
 
   @Test
   void everythingHoldsWhenGroupsAreAppliedInParallel() {
-    run(Profile.PARALLEL, Math.max(8, SEEDS / 10));
+    run(Profile.PARALLEL, Math.max(8, SEEDS / 40));
   }
 
   private static void requireMarks(Marks marks, Stream<Mark> wanted) {

@@ -7,6 +7,7 @@ import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.core.Input;
 import dev.flotilla.raft.log.WriteAheadLog;
+import dev.flotilla.raft.replica.ActiveReplicas;
 import dev.flotilla.raft.replica.LeadershipTransfers;
 import dev.flotilla.raft.replica.MembershipChanges;
 import dev.flotilla.raft.replica.Replica;
@@ -57,6 +58,7 @@ public final class NodeLoop {
   private final EventQueue queue;
   private final WriteAheadLog wal;
   private final SortedMap<Integer, Replica> replicas;
+  private final ActiveReplicas active;
   private final ReplicaSet hosted;
   private final StatusReport report;
   private final FatalHandler fatal;
@@ -89,6 +91,7 @@ public final class NodeLoop {
     this.queue = queue;
     this.hosted = hosted;
     this.replicas = hosted.open;
+    this.active = context.active;
     this.changes = hosted.changes;
     this.peerSet = hosted.peers;
     this.wal = wal;
@@ -136,22 +139,19 @@ public final class NodeLoop {
       delivery.applies.forEach(this::handle);
       handleEvents();
       delivery.peers.forEach(this::receive);
-      for (Replica replica : replicas.values()) {
-        replica.tick();
-      }
+      active.addDue(context.nowNanos);
+      active.forEach(Replica::tick);
       takeCalls();
-      for (Replica replica : replicas.values()) {
-        replica.proposeWake();
-      }
+      active.forEach(Replica::proposeWake);
       changes.advance();
       sendKeepAlives();
       syncAndSend();
       sealIfIdle();
-      peerSet.refresh(replicas.values(), context.nowNanos);
-      for (Replica replica : replicas.values()) {
+      peerSet.refresh(replicas.values(), active, context.nowNanos);
+      active.forEach(replica -> {
         replica.submitCommitted();
         replica.compaction.startIfDue();
-      }
+      });
       enforceWalLimit();
     } catch (StorageFailure e) {
       stop(STORAGE_FAILURE, "this node's disk failed", e);
@@ -176,6 +176,8 @@ public final class NodeLoop {
   /** Removes each event once it is handled: after a failure, {@link #abandon} refuses the rest. */
   private void handleEvents() {
     while (!delivery.events.isEmpty()) {
+      // Such events are rare, and may change any replica without an input.
+      active.addAll();
       handle(delivery.events.getFirst());
       delivery.events.removeFirst();
     }
@@ -298,9 +300,7 @@ public final class NodeLoop {
     for (int syncs = 0; wal.isDirty() && syncs < MAX_SYNCS_PER_PASS; syncs++) {
       context.peers.sendImmediate();
       sync();
-      for (Replica replica : replicas.values()) {
-        replica.durable();
-      }
+      active.forEach(Replica::durable);
     }
     if (wal.isDirty()) {
       context.peers.sendImmediate();
@@ -321,9 +321,7 @@ public final class NodeLoop {
 
   private void sync() {
     long startedNanos = context.clock.nanoTime();
-    for (Replica replica : replicas.values()) {
-      replica.persistHardState();
-    }
+    active.forEach(Replica::persistHardState);
     try {
       wal.sync();
     } catch (IOException e) {
@@ -418,18 +416,17 @@ public final class NodeLoop {
   }
 
   private long nanosToNextPass() {
+    long deadline = active.endPass(!wal.isDirty());
     if (wal.isDirty() || !queue.isEmpty()) {
       return 0;
     }
-    long deadline = Math.min(transfers.nextDeadlineNanos(), changes.nextDeadlineNanos());
+    deadline = Math.min(deadline, transfers.nextDeadlineNanos());
+    deadline = Math.min(deadline, changes.nextDeadlineNanos());
     if (wal.isUnsealed()) {
       deadline = Math.min(deadline, sealNanos);
     }
-    for (Replica replica : replicas.values()) {
-      deadline = Math.min(deadline, replica.nextDeadlineNanos());
-      if (replica.isQuiescent()) {
-        deadline = Math.min(deadline, keepAliveNanos);
-      }
+    if (active.anyQuiescent()) {
+      deadline = Math.min(deadline, keepAliveNanos);
     }
     if (drain != null) {
       deadline = Math.min(deadline, drain.deadlineNanos());

@@ -2,6 +2,7 @@ package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.env.Transport;
+import dev.flotilla.raft.replica.ActiveReplicas;
 import dev.flotilla.raft.replica.NodeAddresses;
 import dev.flotilla.raft.replica.Replica;
 import java.util.Collection;
@@ -41,12 +42,10 @@ final class PeerSet {
   }
 
   /** Updates the transport after membership changes. Called in every pass. */
-  void refresh(Collection<Replica> replicas, long nowNanos) {
+  void refresh(Collection<Replica> replicas, ActiveReplicas active, long nowNanos) {
+    active.forEach(replica -> invalid |= replica.members.takeChanged());
     boolean stale = first || invalid;
     invalid = false;
-    for (Replica replica : replicas) {
-      stale |= replica.members.takeChanged();
-    }
     if (stale) {
       needed = needed(replicas);
     } else if (leaving.isEmpty()) {

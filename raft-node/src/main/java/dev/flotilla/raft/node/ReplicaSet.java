@@ -102,6 +102,7 @@ final class ReplicaSet {
     int group = spec.group();
     // Before the applier has the state machine, because the replica reads its position.
     open.put(group, new Replica(context, replica));
+    context.active.reset(open.values());
     specs.put(group, spec);
     if (replica.log().hardState().term() > 0) {
       hasHistory = true;
@@ -255,6 +256,7 @@ final class ReplicaSet {
 
   private void close(int group, Step then) {
     Replica replica = Objects.requireNonNull(open.remove(group));
+    context.active.reset(open.values());
     specs.remove(group);
     accepting.remove(group);
     context.metrics.remove(group);

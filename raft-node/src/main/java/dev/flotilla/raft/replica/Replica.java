@@ -44,6 +44,8 @@ import org.slf4j.LoggerFactory;
 public final class Replica implements Effects {
   private static final Logger log = LoggerFactory.getLogger(Replica.class);
 
+  static final int NO_POSITION = -1;
+
   public final int group;
   public final String name;
   public final GroupMetrics metrics;
@@ -63,6 +65,9 @@ public final class Replica implements Effects {
   private final ApplyQueue applyQueue;
   private final ReplicaEvents events;
   private final WakeSchedule wake = new WakeSchedule();
+
+  /** Its index in {@link ActiveReplicas}, while it is open. */
+  int position = NO_POSITION;
 
   private Role role = Role.FOLLOWER;
   private long term;
@@ -186,6 +191,7 @@ public final class Replica implements Effects {
   // ---------------------------------------------------------------- inputs
 
   public void step(Input input) {
+    context.active.add(this);
     if (failure != null) {
       return;
     }
@@ -229,6 +235,7 @@ public final class Replica implements Effects {
   }
 
   public void take(ClientCall call) {
+    context.active.add(this);
     if (failure != null) {
       requests.refuse(
           call, ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped: " + failure);
@@ -252,6 +259,7 @@ public final class Replica implements Effects {
   }
 
   public void handle(ApplyEvent.OfReplica event) {
+    context.active.add(this);
     switch (event) {
       case ApplyEvent.Applied applied -> applied(applied);
       case ApplyEvent.Flushed flushed ->

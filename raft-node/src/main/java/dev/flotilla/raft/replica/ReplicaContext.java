@@ -24,6 +24,7 @@ public final class ReplicaContext {
   public final DiskSpaceMonitor disk;
   public final NodeEvents events;
   final WallClocks wallClocks;
+  public final ActiveReplicas active = new ActiveReplicas();
   public final LogRetention retention = new LogRetention();
   public final ReplyOutbox replies = new ReplyOutbox();
 

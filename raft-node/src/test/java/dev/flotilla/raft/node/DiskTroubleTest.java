@@ -6,6 +6,8 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.core.RaftOptions;
+import dev.flotilla.raft.replica.ActiveReplicas;
 import dev.flotilla.raft.env.SimulatedDisk;
 import java.io.IOException;
 import java.util.Map;
@@ -18,7 +20,10 @@ final class DiskTroubleTest {
   private static final long RESERVE = 256 << 10;
 
   private static RuntimeCluster withAReserve() throws IOException {
-    RuntimeCluster cluster = new RuntimeCluster(11, 3, 1);
+    return withAReserve(new RuntimeCluster(11, 3, 1));
+  }
+
+  private static RuntimeCluster withAReserve(RuntimeCluster cluster) throws IOException {
     NodeOptions.Limits limits = RuntimeCluster.LIMITS;
     cluster.limits =
         new NodeOptions.Limits(
@@ -61,6 +66,19 @@ final class DiskTroubleTest {
       long term = cluster.replica(next, GROUP).getTerm();
       cluster.run(10_000);
       assertThat(cluster.replica(next, GROUP).getTerm()).as("it stays").isEqualTo(term);
+    }
+  }
+
+  @Test
+  void idleLeadersAmongManyGroupsLeaveAFullDisk() throws IOException {
+    RuntimeCluster many = new RuntimeCluster(11, 3, ActiveReplicas.MIN_REPLICAS);
+    many.raft = RaftOptions.DEFAULT.withQuiesce(true);
+    try (RuntimeCluster cluster = withAReserve(many)) {
+      int full = cluster.awaitLeader(GROUP);
+      cluster.run(3_000);
+      leave(cluster, full, RESERVE / 2);
+      cluster.run(3_500);
+      assertThat(cluster.replica(full, GROUP).getLeader()).isNotIn(0, full);
     }
   }
 

@@ -1,0 +1,98 @@
+package dev.flotilla.raft.replica;
+
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.function.Consumer;
+
+/**
+ * The replicas that a pass of the loop visits: those that have had an input, or whose deadline has
+ * come. So a pass costs no more on a node with many groups. The loop's thread only.
+ *
+ * <p>A replica's deadline changes only through an input, so it is read once, after the pass.
+ */
+public final class ActiveReplicas {
+  /** With fewer replicas, every pass visits all. */
+  public static final int MIN_REPLICAS = 10;
+
+  /** All replicas are visited this often, for what has no deadline: a compaction that is retried. */
+  private static final long VISIT_ALL_NANOS = 100_000_000L;
+
+  /** In the order of their groups; {@link Replica#position} is the index. */
+  private Replica[] all = {};
+
+  private long[] deadlines = {};
+  private final BitSet active = new BitSet();
+  private final BitSet quiescent = new BitSet();
+  private long visitedAllNanos;
+
+  /** A replica was opened or closed. */
+  public void reset(Collection<Replica> replicas) {
+    for (Replica replica : all) {
+      replica.position = Replica.NO_POSITION;
+    }
+    all = replicas.toArray(Replica[]::new);
+    deadlines = new long[all.length];
+    for (int i = 0; i < all.length; i++) {
+      all[i].position = i;
+    }
+    active.clear();
+    quiescent.clear();
+    addAll();
+  }
+
+  void add(Replica replica) {
+    if (replica.position != Replica.NO_POSITION) {
+      active.set(replica.position);
+    }
+  }
+
+  public void addAll() {
+    active.set(0, all.length);
+  }
+
+  /** Adds the replicas whose deadline has come. */
+  public void addDue(long nowNanos) {
+    if (all.length < MIN_REPLICAS || nowNanos - visitedAllNanos >= VISIT_ALL_NANOS) {
+      visitedAllNanos = nowNanos;
+      addAll();
+      return;
+    }
+    for (int i = 0; i < deadlines.length; i++) {
+      if (deadlines[i] <= nowNanos) {
+        active.set(i);
+      }
+    }
+  }
+
+  /** In the order of their groups. */
+  public void forEach(Consumer<Replica> action) {
+    for (int i = active.nextSetBit(0); i >= 0; i = active.nextSetBit(i + 1)) {
+      action.accept(all[i]);
+    }
+  }
+
+  /**
+   * Ends a pass, and returns the first deadline of all replicas.
+   *
+   * @param durable whether the log is synced; otherwise the replicas stay, to learn of the sync
+   */
+  public long endPass(boolean durable) {
+    for (int i = active.nextSetBit(0); i >= 0; i = active.nextSetBit(i + 1)) {
+      deadlines[i] = all[i].nextDeadlineNanos();
+      quiescent.set(i, all[i].isQuiescent());
+    }
+    if (durable) {
+      active.clear();
+    }
+    long first = Long.MAX_VALUE;
+    for (long deadline : deadlines) {
+      first = Math.min(first, deadline);
+    }
+    return first;
+  }
+
+  /** Whether a replica's heartbeats paused at the end of the last pass. */
+  public boolean anyQuiescent() {
+    return !quiescent.isEmpty();
+  }
+}
