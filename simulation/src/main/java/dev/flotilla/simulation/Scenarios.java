@@ -199,7 +199,10 @@ public final class Scenarios {
     BACKUP(Store.BOTH, backupFaults(), true),
     /** As {@link #ELASTIC}, with writes in batches. */
     BATCHES(Store.BOTH, ELASTIC.faults, true),
-    /** As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has many groups. */
+    /**
+     * As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has
+     * many groups.
+     */
     PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), true);
 
     private final Store store;

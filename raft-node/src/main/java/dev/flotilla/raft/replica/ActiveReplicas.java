@@ -14,7 +14,9 @@ public final class ActiveReplicas {
   /** With fewer replicas, every pass visits all. */
   public static final int MIN_REPLICAS = 10;
 
-  /** All replicas are visited this often, for what has no deadline: a compaction that is retried. */
+  /**
+   * All replicas are visited this often, for what has no deadline: a compaction that is retried.
+   */
   private static final long VISIT_ALL_NANOS = 100_000_000L;
 
   /** In the order of their groups; {@link Replica#position} is the index. */
