@@ -71,6 +71,7 @@
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <tink.version>1.24.0</tink.version>
     <picocli.version>4.7.7</picocli.version>
+    <jline.version>4.6.0</jline.version>
     <helm-java.version>0.0.21</helm-java.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <shedlock.version>7.10.1</shedlock.version>

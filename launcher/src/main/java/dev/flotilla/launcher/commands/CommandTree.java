@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.commands;
 
+import dev.flotilla.launcher.shell.ShellCommand;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.UnknownOutcomeException;
@@ -64,7 +65,7 @@ public final class CommandTree {
       List.of(
           """
           up start stop restart logs node init balancer
-          get set delete scan cas incr batch lock elect watch export import backup restore recover
+          get set delete scan cas incr batch shell lock elect watch export import backup restore recover
           status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
@@ -76,17 +77,21 @@ public final class CommandTree {
   }
 
   /**
-   * Runs a command. Builds only the subcommand that the first argument names, because building all
-   * of them takes longer than running most commands.
+   * Runs a command.
    *
    * @return the exit code
    */
   public static int execute(Terminal terminal, String... arguments) {
-    boolean isNamed =
-        arguments.length > 0
-            && NAMES.contains(arguments[0])
-            && !arguments[0].equals("completion"); // prints all commands
-    return of(terminal, isNamed ? List.of(arguments[0]) : NAMES).execute(arguments);
+    return only(terminal, arguments.length == 0 ? "" : arguments[0]).execute(arguments);
+  }
+
+  /**
+   * Builds only the subcommand with this name, because building all of them takes longer than
+   * running most commands. For any other word it builds all.
+   */
+  public static CommandLine only(Terminal terminal, String name) {
+    boolean isNamed = NAMES.contains(name) && !name.equals("completion"); // prints all commands
+    return of(terminal, isNamed ? List.of(name) : NAMES);
   }
 
   private static CommandLine of(Terminal terminal, List<String> names) {
@@ -119,6 +124,7 @@ public final class CommandTree {
       case "balancer" -> withHelp(annotated(new BalancerCommand(terminal)));
       case "scan" -> withHelp(annotated(new ScanCommand(terminal)));
       case "batch" -> withHelp(annotated(new BatchCommand(terminal)));
+      case "shell" -> withHelp(annotated(new ShellCommand(terminal, CommandTree::only)));
       case "lock" -> withHelp(annotated(new LockCommand(terminal)));
       case "elect" -> withHelp(annotated(new ElectCommand(terminal)));
       case "watch" -> withHelp(annotated(new WatchCommand(terminal)));
@@ -252,6 +258,7 @@ public final class CommandTree {
     while (deepest.hasSubcommand()) {
       deepest = deepest.subcommand();
     }
-    return deepest.matchedOptionValue("-o", OutputOption.Format.text) == OutputOption.Format.json;
+    OptionSpec output = deepest.commandSpec().findOption("-o");
+    return output != null && output.getValue() == OutputOption.Format.json;
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Change;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Watch;
@@ -25,10 +26,16 @@ import picocli.CommandLine.Parameters;
     },
     footer = {
       "  flotilla watch services/",
+      "  flotilla watch --sharded session/                 the keys of flotilla set",
       "  flotilla watch services/ --from 4711 -o json      from a revision on"
     })
 public final class WatchCommand implements Callable<Integer> {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final String WATCHING_ETCD =
+      "Watching the etcd keyspace. For the keys of flotilla set and the HTTP API, add --sharded.";
+  private static final String WATCHING_SHARDED =
+      "Watching the sharded keyspace. For the keys of etcd's clients and for locks, leave out --sharded.";
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -70,6 +77,7 @@ public final class WatchCommand implements Callable<Integer> {
     }
     try (FlotillaClient client = options.connect()) {
       Function<Duration, List<Change>> next = open(client);
+      terminal.problem(sharded ? WATCHING_SHARDED : WATCHING_ETCD);
       for (long printed = 0; count == 0 || printed < count; ) {
         List<Change> changes = next.apply(POLL_TIMEOUT);
         long wanted = count == 0 ? changes.size() : Math.min(count - printed, changes.size());
@@ -78,6 +86,10 @@ public final class WatchCommand implements Callable<Integer> {
         if (terminal.out().checkError()) {
           break; // the output is closed
         }
+      }
+    } catch (NotAppliedException e) {
+      if (!Thread.currentThread().isInterrupted()) { // in the shell, Ctrl-C is the normal end
+        throw e;
       }
     }
     return ExitCode.DONE;

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.options;
 
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
@@ -31,6 +33,8 @@ public final class TlsOptions {
       description =
           "Your certificate, with the key beside it (NAME.crt and NAME.key). Default: FLOTILLA_CERT if set, else admin.crt of the data directory's cluster.")
   private @Nullable Path certificate;
+
+  private final List<Credentials> loaded = new CopyOnWriteArrayList<>();
 
   /**
    * The certificate files to use; empty if there is no client certificate.
@@ -105,9 +109,16 @@ public final class TlsOptions {
     }
   }
 
-  private static Credentials load(CertificateFiles files) {
+  /** Stops watching the certificates' files, in a process that goes on after the command. */
+  public void release() {
+    loaded.forEach(Credentials::close);
+  }
+
+  private Credentials load(CertificateFiles files) {
     try {
-      return Credentials.load(files);
+      Credentials credentials = Credentials.load(files);
+      loaded.add(credentials);
+      return credentials;
     } catch (IOException e) {
       throw CommandFailure.failed(
           "There is no usable certificate: " + e.getMessage() + ".",

@@ -45,6 +45,8 @@ class DistributionIT {
           "hash4j",
           "j2objc-annotations",
           "jackson-",
+          "jline-reader",
+          "jline-terminal",
           "jspecify",
           "jsr305",
           "jul-to-slf4j",

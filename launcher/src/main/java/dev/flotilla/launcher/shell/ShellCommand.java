@@ -1,0 +1,144 @@
+package dev.flotilla.launcher.shell;
+
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.options.TlsOptions;
+import dev.flotilla.launcher.options.TokenOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.text.TextLines;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+@Command(
+    name = "shell",
+    description = {
+      "Runs commands one after another in one process, typed or from a pipe.",
+      "",
+      "A line is a command without the word flotilla, with quotes and comments as in sh. Tab completes",
+      "commands, options and keys. Ctrl-C ends a command; Ctrl-D or exit ends the shell. The history is",
+      "in ~/.local/state/flotilla/history, without the lines that begin with a blank.",
+      "",
+      "From a pipe, the first command that fails ends the shell with its exit code.",
+      "",
+      "The shell's options are the defaults of its commands. Servers, lock, elect, backup, restore and",
+      "recover need a process of their own, and no command can read standard input."
+    },
+    footer = {
+      "  flotilla shell",
+      "  flotilla shell --cluster https://db:8080 --token-file ann.token",
+      "  flotilla shell --keep-going < commands.txt"
+    })
+public final class ShellCommand implements Callable<Integer> {
+  /** Room for the largest value, with its quotes. */
+  private static final int MAX_LINE_BYTES = 8 << 20;
+
+  private static final Set<String> OTHER_NAMES_OF_CLUSTER = Set.of("--balancer", "--config");
+
+  /** Builds command lines. The tree of commands contains this one, so it cannot be named here. */
+  public interface Commands {
+    /** A command line with the command of this name, or with all if there is none. */
+    CommandLine of(Terminal terminal, String name);
+  }
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Mixin ClusterOption cluster = new ClusterOption();
+
+  @Mixin TlsOptions tls = new TlsOptions();
+
+  @Mixin TokenOption token = new TokenOption();
+
+  @Mixin OutputOption output = new OutputOption();
+
+  @Option(
+      names = "--keep-going",
+      description = "From a pipe: runs all lines, and ends with the first failure's exit code.")
+  private boolean keepGoing;
+
+  private final Terminal terminal;
+  private final Commands commands;
+
+  public ShellCommand(Terminal terminal, Commands commands) {
+    this.terminal = terminal;
+    this.commands = commands;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    ShellSession session = new ShellSession(commands, terminal, givenOptions());
+    Console console = System.console();
+    InputStream lines = System.in;
+    System.setIn(new TakenInput());
+    try {
+      if (console != null && console.isTerminal()) {
+        Prompt.runOnConsole(session, terminal, System.getenv());
+        return ExitCode.DONE;
+      }
+      return runAll(session, lines);
+    } finally {
+      System.setIn(lines);
+    }
+  }
+
+  private Map<String, String> givenOptions() {
+    Map<String, String> given = new HashMap<>();
+    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+      String name = option.longestName();
+      if (option.type() != boolean.class) {
+        given.put(
+            OTHER_NAMES_OF_CLUSTER.contains(name) ? "--cluster" : name,
+            option.originalStringValues().getLast());
+      }
+    }
+    return given;
+  }
+
+  private int runAll(ShellSession session, InputStream in) {
+    int first = ExitCode.DONE;
+    try {
+      TextLines lines = new TextLines(in, MAX_LINE_BYTES);
+      for (Optional<String> line; !session.hasEnded() && (line = lines.next()).isPresent(); ) {
+        int code = session.run(line.get());
+        if (code != ExitCode.DONE) {
+          terminal.problem("Line %d ended with exit code %d.".formatted(lines.number(), code));
+          if (!keepGoing) {
+            return code;
+          }
+          first = first == ExitCode.DONE ? code : first;
+        }
+      }
+    } catch (IOException e) {
+      throw CommandFailure.failed(
+          "The commands cannot be read: " + e.getMessage() + ".", "Those before it have run.", e);
+    }
+    return first;
+  }
+
+  /** Standard input for the commands, which would otherwise take the next lines for their data. */
+  private static final class TakenInput extends InputStream {
+    @Override
+    public int read() throws IOException {
+      throw new IOException("the shell reads its commands from there");
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      return read();
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package dev.flotilla.launcher.shell;
+
+import dev.flotilla.launcher.terminal.Terminal;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jline.reader.Candidate;
+import org.jline.reader.Completer;
+import org.jline.reader.LineReader;
+import org.jline.reader.ParsedLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Completes commands, options, the values that an option allows, and sharded keys. */
+final class ShellCompleter implements Completer {
+  private static final int MAX_KEYS = 100;
+  private static final Set<String> TAKE_A_KEY =
+      Set.of("get", "set", "delete", "cas", "incr", "scan", "export");
+
+  private final ShellSession session;
+
+  ShellCompleter(ShellSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {
+    String begun = line.word().substring(0, line.wordCursor());
+    for (String word : candidates(line.words().subList(0, line.wordIndex()), begun)) {
+      candidates.add(new Candidate(word));
+    }
+  }
+
+  /**
+   * @param before the words before the one that is being typed
+   */
+  List<String> candidates(List<String> before, String begun) {
+    List<String> words = before.stream().dropWhile(Set.of("flotilla", "help")::contains).toList();
+    CommandSpec command = session.tree(words.isEmpty() ? "" : words.getFirst());
+    OptionSpec open = null;
+    int parameters = 0;
+    for (String word : words) {
+      if (open != null) {
+        open = null;
+      } else if (command.subcommands().containsKey(word)) {
+        command = command.subcommands().get(word).getCommandSpec();
+      } else if (word.startsWith("-")) {
+        OptionSpec option = command.optionsMap().get(word);
+        open = option != null && option.arity().min() > 0 ? option : null;
+      } else {
+        parameters++;
+      }
+    }
+    List<String> found = new ArrayList<>();
+    if (open != null) {
+      if (open.completionCandidates() != null) {
+        open.completionCandidates().forEach(found::add);
+      }
+    } else if (begun.startsWith("-")) {
+      command.options().stream()
+          .filter(option -> !option.hidden())
+          .flatMap(option -> Stream.of(option.names()))
+          .forEach(found::add);
+    } else if (words.isEmpty()) {
+      found.addAll(command.subcommands().keySet());
+      found.removeAll(ShellSession.OWN_PROCESS);
+      found.addAll(List.of("help", "exit"));
+    } else if (parameters == 0) {
+      found.addAll(
+          TAKE_A_KEY.contains(words.getFirst()) ? keys(begun) : command.subcommands().keySet());
+    }
+    return found.stream().filter(word -> word.startsWith(begun)).sorted().toList();
+  }
+
+  /** None if the cluster does not answer soon, or the caller may not list the prefix. */
+  private List<String> keys(String prefix) {
+    ByteArrayOutputStream listed = new ByteArrayOutputStream();
+    session.execute(
+        new Terminal(
+            new PrintStream(listed, true, StandardCharsets.UTF_8),
+            new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8),
+            false,
+            false),
+        List.of("scan", "-o=json", "--timeout=3s", "--limit=" + MAX_KEYS, "--", prefix));
+    List<String> lines = listed.toString(StandardCharsets.UTF_8).lines().toList();
+    Stream<String> keys =
+        lines.stream()
+            .map(line -> JsonMapper.shared().readTree(line).path("key").asString(""))
+            .filter(key -> !key.isEmpty() && key.chars().noneMatch(Character::isISOControl));
+    // The keys that were left out may share less than these do. The prefix itself keeps Tab from
+    // inserting what these share.
+    return (lines.size() < MAX_KEYS ? keys : Stream.concat(Stream.of(prefix), keys))
+        .distinct()
+        .toList();
+  }
+}

@@ -1,0 +1,155 @@
+package dev.flotilla.launcher.shell;
+
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.TlsOptions;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+
+/** Runs lines as commands, one at a time. */
+final class ShellSession {
+  /** These take over the process's signals, or need a JVM with other options. */
+  static final Set<String> OWN_PROCESS =
+      Set.of("up node balancer demo lock elect backup restore recover bench simulate shell".split(" "));
+
+  /** The same, for commands that do so only with an option. */
+  private static final Map<String, String> OWN_PROCESS_WITH =
+      Map.of("logs", "--follow", "import", "--etcd");
+
+  private final ShellCommand.Commands commands;
+  private final Terminal terminal;
+  private final Map<String, String> defaults;
+  private volatile boolean ended;
+
+  /**
+   * @param defaults values of options, by name, for the commands that do not give them
+   */
+  ShellSession(ShellCommand.Commands commands, Terminal terminal, Map<String, String> defaults) {
+    this.commands = commands;
+    this.terminal = terminal;
+    this.defaults = Map.copyOf(defaults);
+  }
+
+  /** Whether a line has said {@code exit}. */
+  boolean hasEnded() {
+    return ended;
+  }
+
+  /** The command with this name; all commands if there is none. */
+  CommandSpec tree(String name) {
+    return commands.of(terminal, name).getCommandSpec();
+  }
+
+  /**
+   * Runs a line and prints its result or its error.
+   *
+   * @return the exit code
+   */
+  int run(String line) {
+    try {
+      List<String> words = new ArrayList<>(ShellWords.split(line));
+      if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
+        words.removeFirst(); // pasted from the manual or from a message
+      }
+      if (words.isEmpty()) {
+        return ExitCode.DONE;
+      }
+      if (words.equals(List.of("exit")) || words.equals(List.of("quit"))) {
+        ended = true;
+        return ExitCode.DONE;
+      }
+      if (words.getFirst().equals("help")) {
+        words.removeFirst();
+        words.add("--help");
+      }
+      return execute(terminal, words);
+    } catch (CommandFailure failure) {
+      return report(terminal, failure);
+    }
+  }
+
+  /** Runs a command that prints to the given terminal. */
+  int execute(Terminal to, List<String> words) {
+    CommandLine root = commands.of(to, words.getFirst());
+    root.setDefaultValueProvider(this::defaultOf);
+    root.setParameterExceptionHandler((wrong, _) -> report(to, misuse(wrong)));
+    root.setExecutionStrategy(parsed -> {
+      String refused = needsOwnProcess(parsed);
+      return refused == null
+          ? new CommandLine.RunLast().execute(parsed)
+          : report(
+              to,
+              CommandFailure.usage(
+                  "flotilla " + refused + " needs a process of its own.",
+                  "Run it outside the shell."));
+    });
+    try {
+      return root.execute(words.toArray(String[]::new));
+    } finally {
+      release(root.getCommandSpec());
+    }
+  }
+
+  private @Nullable String defaultOf(ArgSpec argument) {
+    if (argument instanceof OptionSpec option) {
+      for (String name : option.names()) {
+        if (defaults.containsKey(name)) {
+          return defaults.get(name);
+        }
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable String needsOwnProcess(ParseResult parsed) {
+    if (!parsed.hasSubcommand()
+        || parsed.asCommandLineList().stream().anyMatch(CommandLine::isUsageHelpRequested)) {
+      return null;
+    }
+    String name = parsed.subcommand().commandSpec().name();
+    String option = OWN_PROCESS_WITH.get(name);
+    if (option != null && parsed.subcommand().hasMatchedOption(option)) {
+      return name + " " + option;
+    }
+    return OWN_PROCESS.contains(name) ? name : null;
+  }
+
+  private static CommandFailure misuse(ParameterException wrong) {
+    CommandSpec command = wrong.getCommandLine().getCommandSpec();
+    if (command.parent() == null
+        && wrong instanceof CommandLine.UnmatchedArgumentException unknown) {
+      return CommandFailure.usage(
+          "There is no command " + unknown.getUnmatched().getFirst() + ".", "See: help");
+    }
+    return CommandFailure.usage(
+        String.valueOf(wrong.getMessage()),
+        "See: " + command.qualifiedName().replaceFirst("flotilla", "help"));
+  }
+
+  /** Ends the threads that watch a command's certificates. */
+  private static void release(CommandSpec spec) {
+    if (spec.userObject() instanceof TlsOptions tls) {
+      tls.release();
+    }
+    spec.mixins().values().forEach(ShellSession::release);
+    spec.subcommands().values().forEach(below -> release(below.getCommandSpec()));
+  }
+
+  private static int report(Terminal to, CommandFailure failure) {
+    to.problem("error: " + failure.text());
+    if (!failure.advice().isEmpty()) {
+      to.problem("       " + failure.advice());
+    }
+    return failure.exitCode();
+  }
+}
