@@ -175,6 +175,7 @@ public final class BalancerServer implements AutoCloseable {
             admin,
             monitor(admin),
             watch,
+            router,
             meta.map(store ->
                     new ClusterOperations(
                         StateStore.in(store), new AdminNodeCalls(admin), System::currentTimeMillis))

@@ -36,6 +36,17 @@ public final class LockKeys {
             || kv.getKey().equals(below(name, Long.toString(lease))));
   }
 
+  /** The lock that a key contends for; empty for any other key. */
+  public static Optional<ByteString> nameOf(KeyValue kv) {
+    int slash = kv.getKey().size() - 1;
+    while (slash >= 0 && kv.getKey().byteAt(slash) != '/') {
+      slash--;
+    }
+    return slash < 0
+        ? Optional.empty()
+        : Optional.of(kv.getKey().substring(0, slash)).filter(name -> isContender(name, kv));
+  }
+
   /** Reads the keys below the name that begin like a number. They include all contenders. */
   public static RangeRequest.Builder candidates(ByteString name) {
     return RangeRequest.newBuilder()

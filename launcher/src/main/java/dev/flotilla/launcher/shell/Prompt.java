@@ -41,6 +41,7 @@ final class Prompt {
             .option(LineReader.Option.HISTORY_REDUCE_BLANKS, false)
             .option(LineReader.Option.HISTORY_IGNORE_SPACE, true)
             .option(LineReader.Option.INSERT_TAB, false)
+            .variable(LineReader.HISTORY_IGNORE, "exit:quit")
             .variable(LineReader.HISTORY_SIZE, HISTORY_LINES)
             .variable(LineReader.HISTORY_FILE_SIZE, HISTORY_LINES)
             .build();

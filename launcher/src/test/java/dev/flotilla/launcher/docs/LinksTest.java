@@ -12,18 +12,13 @@ import org.junit.jupiter.api.Test;
 
 /** Links between the README and the pages under docs/ lead to a file and a heading. */
 final class LinksTest {
-  private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-
   @Test
   void everyLinkLeadsSomewhere() throws IOException {
-    List<Path> files = new ArrayList<>(List.of(ROOT.resolve("README.md")));
-    try (Stream<Path> pages = Files.list(ROOT.resolve("docs"))) {
-      pages.filter(path -> path.toString().endsWith(".md")).forEach(files::add);
-    }
     List<String> broken = new ArrayList<>();
     int checked = 0;
-    for (Path file : files) {
-      for (MarkdownPage.Link link : MarkdownPage.read(file).links()) {
+    for (MarkdownPage page : MarkdownPage.manual()) {
+      Path file = page.file();
+      for (MarkdownPage.Link link : page.links()) {
         if (link.path().contains("://")) {
           continue;
         }
@@ -32,7 +27,7 @@ final class LinksTest {
         if (!Files.exists(target)
             || !link.anchor().isEmpty()
                 && !MarkdownPage.read(target).anchors().contains(link.anchor())) {
-          broken.add(ROOT.relativize(file) + ": " + link);
+          broken.add(page.name() + ": " + link);
         }
       }
     }

@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.docs;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import java.util.ArrayList;
+import java.util.stream.Stream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +14,8 @@ import java.util.stream.Collectors;
 
 /** A page of the documentation: its headings' anchors, and its links. */
 public record MarkdownPage(Path file, String text) {
+  static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
   private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} (.+)$");
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]*)(?:#([^)]+))?\\)");
 
@@ -24,17 +29,51 @@ public record MarkdownPage(Path file, String text) {
     return new MarkdownPage(file, Files.readString(file));
   }
 
+  /** The README, the pages under docs/, and those for contributors. */
+  static List<MarkdownPage> manual() throws IOException {
+    List<MarkdownPage> pages = new ArrayList<>();
+    for (Path folder : List.of(ROOT, ROOT.resolve("docs"))) {
+      try (Stream<Path> files = Files.list(folder)) {
+        for (Path file : files.filter(path -> path.toString().endsWith(".md")).sorted().toList()) {
+          pages.add(read(file));
+        }
+      }
+    }
+    return pages;
+  }
+
+  /** Fails unless a page under docs/ has this text. {@code -Dflotilla.docs=write} writes it first. */
+  static void assertGenerated(String name, String text) throws IOException {
+    Path page = ROOT.resolve("docs").resolve(name);
+    if ("write".equals(System.getProperty("flotilla.docs"))) {
+      Files.writeString(page, text);
+    }
+    assertThat(page)
+        .as("%s follows from the code; run this test with -Dflotilla.docs=write", name)
+        .hasContent(text);
+  }
+
+  /** A row of a table. */
+  static String row(String... cells) {
+    return Stream.of(cells)
+        .map(cell -> cell.strip().replaceAll("\\s+", " ").replace("|", "\\|"))
+        .collect(Collectors.joining(" | ", "| ", " |"));
+  }
+
+  static String anchor(String heading) {
+    return heading.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9 _-]", "").replace(' ', '-');
+  }
+
+  String name() {
+    return file.getFileName().toString();
+  }
+
   /** As GitHub makes them from headings. */
   public Set<String> anchors() {
     return HEADING
         .matcher(text)
         .results()
-        .map(heading ->
-            heading
-                .group(1)
-                .toLowerCase(Locale.ROOT)
-                .replaceAll("[^a-z0-9 _-]", "")
-                .replace(' ', '-'))
+        .map(heading -> anchor(heading.group(1)))
         .collect(Collectors.toSet());
   }
 

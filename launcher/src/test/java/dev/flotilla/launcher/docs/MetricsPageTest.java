@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dflotilla.docs=write} writes the page.
  */
 final class MetricsPageTest {
-  private static final Path PAGE = Path.of("..", "docs", "metrics.md");
   private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"");
 
   /** Set by Prometheus' own kinds of metrics. */
@@ -46,11 +45,7 @@ final class MetricsPageTest {
 
   @Test
   void thePageNamesEveryMetricAndNoOther() throws Exception {
-    String page = page();
-    if ("write".equals(System.getProperty("flotilla.docs"))) {
-      Files.writeString(PAGE, page);
-    }
-    assertThat(Files.readString(PAGE)).isEqualTo(page);
+    MarkdownPage.assertGenerated("metrics.md", page());
   }
 
   private String page() throws Exception {

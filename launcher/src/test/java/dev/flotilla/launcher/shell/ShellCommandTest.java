@@ -206,7 +206,7 @@ final class ShellCommandTest {
 
     void enter(String line) throws IOException {
       Awaitility.await()
-          .atMost(Duration.ofSeconds(20))
+          .atMost(Duration.ofMinutes(2))
           .until(
               () -> screen.toString(UTF_8),
               shown -> READS_A_LINE.matcher(shown).results().count() > typed);

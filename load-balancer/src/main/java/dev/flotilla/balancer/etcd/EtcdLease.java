@@ -112,20 +112,15 @@ final class EtcdLease {
         });
   }
 
-  /** Each lease without an owner costs a read, unless the caller may use all leases. */
   private CompletableFuture<?> addOwn(
       EtcdCall call, LeasePage page, LeaseLeasesResponse.Builder response) {
-    boolean all = LeaseRights.mayUseAll(call);
     CompletableFuture<?> added = CompletableFuture.completedFuture(true);
     for (int i = 0; i < page.getIdsCount(); i++) {
       long id = page.getIds(i);
-      String owner = i < page.getOwnersCount() ? page.getOwners(i) : "";
+      int index = i;
       added =
           added
-              .thenCompose(_ ->
-                  all || !owner.isEmpty()
-                      ? CompletableFuture.completedFuture(all || owner.equals(call.user()))
-                      : LeaseRights.isOwn(store, call, id))
+              .thenCompose(_ -> LeaseRights.isListed(store, call, page, index))
               .thenAccept(own -> {
                 if (own) {
                   response.addLeases(LeaseStatus.newBuilder().setID(id));

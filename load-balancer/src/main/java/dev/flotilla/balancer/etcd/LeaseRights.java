@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.proto.mvcc.v1.LeasePage;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GetLease;
@@ -62,6 +63,19 @@ final class LeaseRights {
       call.permit().audit().denied(call.permit().caller(), "lease", List.of());
       throw EtcdErrors.permissionDenied();
     }
+  }
+
+  /**
+   * Whether the caller may see a lease of the page. One without an owner costs a read, unless the
+   * caller may use all leases.
+   */
+  static CompletableFuture<Boolean> isListed(
+      EtcdStore store, EtcdCall call, LeasePage page, int index) {
+    boolean all = mayUseAll(call);
+    String owner = index < page.getOwnersCount() ? page.getOwners(index) : "";
+    return all || !owner.isEmpty()
+        ? CompletableFuture.completedFuture(all || owner.equals(call.user()))
+        : isOwn(store, call, page.getIds(index));
   }
 
   /** Whether the lease is the caller's own. Reads it. */

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
@@ -19,6 +20,7 @@ public record OperatorServices(
     ClusterAdmin admin,
     ClusterMonitor monitor,
     ClusterWatch watch,
+    MvccService keyspaces,
     @Nullable ClusterOperations operations,
     @Nullable LocalNodes localNodes,
     String version,

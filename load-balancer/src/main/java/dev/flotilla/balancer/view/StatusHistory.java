@@ -14,8 +14,12 @@ final class StatusHistory {
   /** Allows for jitter in the polling interval. */
   private static final long TOLERANCE_MILLIS = 500;
 
+  /** A cluster that takes longer to serve after the balancer's start has had an outage. */
+  static final long START_MILLIS = 60_000;
+
   private final Supplier<Traffic> traffic;
   private final Deque<StatusSample> samples = new ArrayDeque<>();
+  private boolean hasServed;
 
   /**
    * @param traffic returns the traffic since its previous call
@@ -26,6 +30,13 @@ final class StatusHistory {
 
   /** Adds a sample if a step has passed since the last one, or the clock was set back. */
   void add(long atMillis, Diagnosis diagnosis) {
+    if (!hasServed && diagnosis.isServing()) {
+      hasServed = true;
+      // The wait for the first leaders is no outage.
+      if (!samples.isEmpty() && atMillis - samples.getFirst().atMillis() <= START_MILLIS) {
+        samples.clear();
+      }
+    }
     if (!samples.isEmpty()) {
       long since = atMillis - samples.getLast().atMillis();
       if (since >= 0 && since < STEP_MILLIS - TOLERANCE_MILLIS) {

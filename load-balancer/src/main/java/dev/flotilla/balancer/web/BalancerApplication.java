@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.web;
 
+import dev.flotilla.balancer.operator.KeyspaceController;
 import dev.flotilla.balancer.operator.AccessController;
 import dev.flotilla.balancer.operator.EventsController;
 import dev.flotilla.balancer.operator.LogInController;
@@ -41,6 +42,7 @@ import tools.jackson.databind.json.JsonMapper;
   DashboardResources.class,
   AccessController.class,
   EventsController.class,
+  KeyspaceController.class,
   LogInController.class,
   OperationsController.class,
   PlacementController.class,

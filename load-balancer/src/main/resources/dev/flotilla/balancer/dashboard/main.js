@@ -11,6 +11,7 @@ import { GroupsView } from './groups.js';
 import { HeaderView } from './header.js';
 import { KeyList } from './keylist.js';
 import { KeyEditor } from './keys.js';
+import { KeyspaceView } from './keyspace.js';
 import { LocateView } from './locate.js';
 import { startLogIn } from './login.js';
 import { NodesView } from './nodes.js';
@@ -41,6 +42,7 @@ const groups = new GroupsView({
 });
 const editor = new KeyEditor();
 new KeyList((key) => editor.open(key));
+new KeyspaceView();
 const locate = new LocateView((key) => editor.open(utf8(key)));
 
 const faulty = new Set();

@@ -996,6 +996,123 @@ paths:
       operationId: logOut
       responses:
         "204": {description: Logged out.}
+  /api/keyspace/keys:
+    get:
+      summary: Keys of an etcd keyspace
+      operationId: listKeyspaceKeys
+      tags: [Dashboard]
+      description: |
+        Programs read these keys through etcd's API. This route gives the dashboard an overview.
+      parameters:
+        - {$ref: "#/components/parameters/Keyspace"}
+        - {name: prefix, in: query, description: "Only keys that begin with it. The caller must be allowed to read them all.", schema: {type: string}}
+        - {$ref: "#/components/parameters/PageLimit"}
+        - {$ref: "#/components/parameters/PageCursor"}
+      responses:
+        "200":
+          description: One page. It may be short or empty although more follows.
+          content:
+            application/json:
+              schema:
+                title: KeyspaceKeyPage
+                type: object
+                properties:
+                  group: {type: string}
+                  groups: {type: array, items: {type: string}, description: All etcd keyspaces.}
+                  cursor: {type: string, nullable: true, description: Null on the last page.}
+                  keys:
+                    type: array
+                    items:
+                      title: KeyspaceKey
+                      type: object
+                      properties:
+                        keyBase64: {type: string}
+                        valueBase64: {type: string, description: The first 256 bytes.}
+                        size: {type: integer, description: Bytes of the whole value.}
+                        revision: {type: integer, format: int64, description: Of the last write.}
+                        version: {type: integer, format: int64, description: Writes since the key was created.}
+                        lease: {type: string, nullable: true, description: In hexadecimal.}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        "503": {$ref: "#/components/responses/NoLeader"}
+        default: {$ref: "#/components/responses/Internal"}
+  /api/keyspace/leases:
+    get:
+      summary: Leases of an etcd keyspace
+      operationId: listKeyspaceLeases
+      tags: [Dashboard]
+      description: |
+        A caller sees the leases that etcd's API lists for the same user.
+      parameters:
+        - {$ref: "#/components/parameters/Keyspace"}
+        - {$ref: "#/components/parameters/PageLimit"}
+        - {$ref: "#/components/parameters/PageCursor"}
+      responses:
+        "200":
+          description: One page. It may be short or empty although more follows.
+          content:
+            application/json:
+              schema:
+                title: KeyspaceLeasePage
+                type: object
+                properties:
+                  group: {type: string}
+                  groups: {type: array, items: {type: string}, description: All etcd keyspaces.}
+                  cursor: {type: string, nullable: true, description: Null on the last page.}
+                  leases:
+                    type: array
+                    items:
+                      title: KeyspaceLease
+                      type: object
+                      properties:
+                        id: {type: string, description: In hexadecimal.}
+                        owner: {type: string, nullable: true}
+                        grantedSeconds: {type: integer, format: int64}
+                        remainingSeconds: {type: integer, format: int64}
+                        keysBase64: {type: array, items: {type: string}, description: Up to five of its keys that the caller may read.}
+                        moreKeys: {type: boolean}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        "503": {$ref: "#/components/responses/NoLeader"}
+        default: {$ref: "#/components/responses/Internal"}
+  /api/keyspace/locks:
+    get:
+      summary: Locks and elections of an etcd keyspace
+      operationId: listKeyspaceLocks
+      tags: [Dashboard]
+      description: |
+        Locks are found by their keys, and one page searches at most 10,000 keys.
+      parameters:
+        - {$ref: "#/components/parameters/Keyspace"}
+        - {name: prefix, in: query, description: "Only keys that begin with it. The caller must be allowed to read them all.", schema: {type: string}}
+        - {$ref: "#/components/parameters/PageLimit"}
+        - {$ref: "#/components/parameters/PageCursor"}
+      responses:
+        "200":
+          description: One page. It may be short or empty although more follows.
+          content:
+            application/json:
+              schema:
+                title: KeyspaceLockPage
+                type: object
+                properties:
+                  group: {type: string}
+                  groups: {type: array, items: {type: string}, description: All etcd keyspaces.}
+                  cursor: {type: string, nullable: true, description: Null on the last page.}
+                  locks:
+                    type: array
+                    items:
+                      title: KeyspaceLock
+                      type: object
+                      properties:
+                        nameBase64: {type: string}
+                        lease: {type: string, description: "The holder's, in hexadecimal."}
+                        token: {type: integer, format: int64, description: The holder's fencing token.}
+                        waiters: {type: integer}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        "503": {$ref: "#/components/responses/NoLeader"}
+        default: {$ref: "#/components/responses/Internal"}
   /api/events:
     get:
       summary: Status and events of the cluster, as server-sent events
@@ -1054,6 +1171,9 @@ components:
     token: {type: http, scheme: bearer}
   parameters:
     Name: {name: name, in: path, required: true, schema: {type: string}}
+    Keyspace: {name: group, in: query, description: "A group of the kind `mvcc`, other than `meta`. Default: the first.", schema: {type: string}}
+    PageLimit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 100, default: 25}}
+    PageCursor: {name: cursor, in: query, description: From the previous page., schema: {type: string}}
     DryRun: {name: dry-run, in: query, description: "Only says what would move, or why the change would be refused.", schema: {type: boolean, default: false}}
     Force: {name: force, in: query, description: "Moves slots although Java clients of 0.1 are connected, which then stop working.", schema: {type: boolean, default: false}}
     ClientId:

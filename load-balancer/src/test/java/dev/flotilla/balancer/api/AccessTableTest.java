@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Who gets in where. A route that is missing in the table fails the test. */
 final class AccessTableTest {
-  private static final FakeKv KV = new FakeKv(3);
+  private static final FakeKv KV = new FakeKv(3).withEtcd();
   private static final TestAccess ACCESS = new TestAccess();
   private static final TestApi API = TestApi.guarded(KV, ACCESS).started();
 
@@ -47,6 +47,9 @@ final class AccessTableTest {
       POST /v1/exchange      log-in yes    yes    yes    yes      yes      yes
       POST /api/write        log-in no     no     no     no       no       yes
       GET /v1/layout         log-in yes    yes    yes    yes      yes      yes
+      GET /api/keyspace/keys log-in yes    no     yes    no       no       yes
+      GET /api/keyspace/locks log-in yes   no     yes    no       no       yes
+      GET /api/keyspace/leases log-in yes  yes    yes    yes      yes      yes
       GET /metrics           log-in no     no     no     yes      yes      yes
       GET /api/status        log-in no     no     no     yes      yes      yes
       GET /api/events        log-in no     no     no     yes      yes      yes
@@ -123,6 +126,7 @@ final class AccessTableTest {
     String query =
         switch (route) {
           case "GET /v1/kv", "DELETE /v1/kv", "GET /v1/kv:watch" -> "?prefix=app/";
+          case "GET /api/keyspace/keys", "GET /api/keyspace/locks" -> "?prefix=app/";
           case "POST /v1/kv/{key}" -> "?add=1";
           case "GET /api/locate" -> "?key=app/k";
           default -> "";

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.view.ClusterWatch;
@@ -33,6 +34,7 @@ import java.util.function.Consumer;
  * Nodes that answer what a test wants, and the watch over them. Node 2 leads group 1, and so on.
  */
 final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
+  final LocalKeyspace keyspace = new LocalKeyspace();
   private final ThreadTimer timer = new ThreadTimer("test-timer");
   private final KvService kv;
   private final ClusterWatch watch;
@@ -57,12 +59,12 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   }
 
   OperatorServices services() {
-    return new OperatorServices(this, monitor(), watch, operations(), this, "test", null, false);
+    return new OperatorServices(this, monitor(), watch, keyspace, operations(), this, "test", null, false);
   }
 
   /** With fault injection disabled. */
   OperatorServices servicesWithoutChaos() {
-    return new OperatorServices(this, monitor(), watch, operations(), null, "test", null, false);
+    return new OperatorServices(this, monitor(), watch, keyspace, operations(), null, "test", null, false);
   }
 
   @Override
@@ -147,6 +149,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   @Override
   public void close() {
     watch.close();
+    keyspace.close();
     timer.close();
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.etcd.LocalKeyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
@@ -162,6 +163,7 @@ final class OpenApiTest {
     buttons();
     topology();
     access();
+    keyspaces();
     dashboard();
     KV.reset();
     note("get /v1/layout", API.call("GET", "/v1/layout", ""));
@@ -279,6 +281,20 @@ final class OpenApiTest {
         note("post /api/log-in", guarded.call("POST", "/api/log-in", logIn, admin));
       }
       note("delete /api/log-in", guarded.call("DELETE", "/api/log-in", ""));
+    }
+  }
+
+  private void keyspaces() {
+    try (TestApi api = new TestApi(new FakeKv(1).withEtcd(), TestApi.LIMITS)) {
+      for (String kind : List.of("keys", "leases", "locks")) {
+        String path = "/api/keyspace/" + kind;
+        for (String query : List.of("", "?limit=0", "?group=none")) {
+          note("get " + path, api.call("GET", path + query, ""));
+        }
+        api.operator.keyspace.trouble(LocalKeyspace.Trouble.NO_LEADER);
+        note("get " + path, api.call("GET", path, ""));
+        api.operator.keyspace.trouble(LocalKeyspace.Trouble.NONE);
+      }
     }
   }
 

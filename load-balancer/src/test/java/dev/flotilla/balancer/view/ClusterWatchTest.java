@@ -99,6 +99,31 @@ final class ClusterWatchTest {
   }
 
   @Test
+  void theWaitForTheFirstLeadersIsNoOutage() {
+    assertThat(pastAfterAStartOf(2)).isNotEmpty().allMatch(sample -> sample.lost().isEmpty());
+  }
+
+  @Test
+  void aLongWaitForTheFirstLeadersIsOne() {
+    assertThat(pastAfterAStartOf(20).getFirst().lost()).containsExactly("g1");
+  }
+
+  private List<StatusSample> pastAfterAStartOf(int steps) {
+    nodes.silent.putAll(Map.of(1, true, 2, true));
+    watch.start();
+    for (int step = 1; step <= steps; step++) {
+      nowMillis += StatusHistory.STEP_MILLIS;
+      if (step == steps) {
+        nodes.silent.clear();
+      }
+      tick();
+    }
+    try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
+      return watcher.past();
+    }
+  }
+
+  @Test
   void whoComesLateSeesTheMinutesBeforeAndWhenTheQuorumWasLost() throws InterruptedException {
     watch.start();
     for (int step = 1; step <= 400; step++) {

@@ -1,0 +1,176 @@
+package dev.flotilla.balancer.etcd;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.lock.LockKeys;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.proto.mvcc.v1.GetLease;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.LeaseInfo;
+import dev.flotilla.proto.mvcc.v1.LeasePage;
+import dev.flotilla.proto.mvcc.v1.ListLeases;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RangePage;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.range.KeyInterval;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pages of an etcd keyspace for one request of the dashboard, with the rights that the caller has
+ * at etcd's port. The methods block, and fail with etcd's errors as {@link
+ * io.grpc.StatusRuntimeException}.
+ */
+public final class KeyspaceBrowser {
+  private static final int PAGE_BYTES = 1 << 20;
+
+  /** Locks have no index, so a page of them is what this many keys hold. */
+  private static final int SEARCHED_KEYS = 10_000;
+
+  private static final int SHOWN_KEYS_OF_LEASE = 5;
+
+  /**
+   * @param next where the next page begins; null after the last one
+   */
+  public record Page<T, C>(List<T> items, @Nullable C next) {}
+
+  /**
+   * @param keys the first of its keys that the caller may read
+   */
+  public record LeaseEntry(long id, LeaseInfo info, List<ByteString> keys, boolean moreKeys) {}
+
+  /**
+   * @param holder its key, without the value
+   */
+  public record LockEntry(ByteString name, KeyValue holder, int waiters) {}
+
+  private final EtcdStore store;
+  private final EtcdCall call;
+
+  public KeyspaceBrowser(MvccService service, int group, Permit permit) {
+    this.store = new EtcdStore(service, group, EtcdIdentity.of("", group, ""));
+    this.call = new EtcdCall(permit, null, true);
+  }
+
+  public Page<KeyValue, ByteString> keys(KeyInterval range, int limit) {
+    return read(range, limit, false);
+  }
+
+  /** Reads one page only, because counting a whole range may take long. */
+  private Page<KeyValue, ByteString> read(KeyInterval range, int limit, boolean keysOnly) {
+    if (range.isEmpty()) {
+      return new Page<>(List.of(), null);
+    }
+    ByteString end = range.end();
+    RangeRequest.Builder request =
+        RangeRequest.newBuilder()
+            .setKey(range.start())
+            .setRangeEnd(end == null ? KeyInterval.UNBOUNDED : end)
+            .setLimit(limit)
+            .setKeysOnly(keysOnly);
+    Query query = Query.newBuilder().setRange(request).setPageBytes(PAGE_BYTES).build();
+    await(call.reserve(PAGE_BYTES).thenApply(_ -> true));
+    MvccRequest.Read read =
+        new MvccRequest.Read(store.group(), query, Consistency.LINEARIZABLE, 0, true);
+    RangePage page = await(store.read(read, call)).result().getRange();
+    List<KeyValue> kvs = page.getResponse().getKvsList();
+    if (page.getResponse().getMore() && !kvs.isEmpty()) {
+      return new Page<>(kvs, KeyInterval.after(kvs.getLast().getKey()));
+    }
+    return new Page<>(kvs, page.getNextKey().isEmpty() ? null : page.getNextKey());
+  }
+
+  /** Locks and elections, each on the page that has its holder's key. */
+  public Page<LockEntry, ByteString> locks(KeyInterval range, int limit) {
+    Page<KeyValue, ByteString> searched = read(range, SEARCHED_KEYS, true);
+    Map<ByteString, Optional<LockEntry>> byName = new HashMap<>();
+    List<LockEntry> locks = new ArrayList<>();
+    for (KeyValue kv : searched.items()) {
+      ByteString name = LockKeys.nameOf(kv).orElse(null);
+      if (name == null) {
+        continue;
+      }
+      if (byName.size() == limit && !byName.containsKey(name)) {
+        return new Page<>(locks, kv.getKey());
+      }
+      byName
+          .computeIfAbsent(name, this::lock)
+          .filter(lock -> lock.holder().getKey().equals(kv.getKey()))
+          .ifPresent(locks::add);
+    }
+    return new Page<>(locks, searched.next());
+  }
+
+  /** Empty if it has been released meanwhile. */
+  private Optional<LockEntry> lock(ByteString name) {
+    List<KeyValue> contenders =
+        await(RangeCall.read(store, call, LockKeys.candidates(name).build())).getKvsList().stream()
+            .filter(kv -> LockKeys.nameOf(kv).filter(name::equals).isPresent())
+            .toList();
+    return contenders.stream()
+        .min(Comparator.comparingLong(KeyValue::getCreateRevision))
+        .map(holder -> new LockEntry(name, holder, contenders.size() - 1));
+  }
+
+  /**
+   * The caller's leases. The page ends with one of them, so that it reveals no other lease's id.
+   *
+   * @param after the last id of the page before; null for the first page
+   */
+  public Page<LeaseEntry, Long> leases(@Nullable Long after, int limit) {
+    ListLeases.Builder list = ListLeases.newBuilder();
+    if (after != null) {
+      list.setAfter(true).setAfterId(after);
+    }
+    List<LeaseEntry> leases = new ArrayList<>();
+    while (true) {
+      LeasePage page =
+          await(store.read(Query.newBuilder().setLeases(list).build(), call)).result().getLeases();
+      for (int i = 0; i < page.getIdsCount(); i++) {
+        if (await(LeaseRights.isListed(store, call, page, i))) {
+          if (leases.size() == limit) {
+            return new Page<>(leases, leases.getLast().id());
+          }
+          lease(page.getIds(i)).ifPresent(leases::add);
+        }
+      }
+      if (!page.getMore()) {
+        return new Page<>(leases, null);
+      }
+      list.setAfter(true).setAfterId(page.getIdsList().getLast());
+    }
+  }
+
+  /** Empty if it has ended meanwhile. */
+  private Optional<LeaseEntry> lease(long id) {
+    Query query = Query.newBuilder().setLease(GetLease.newBuilder().setId(id).setKeys(true)).build();
+    LeaseInfo info = await(store.read(query, call.options())).result().getLease();
+    List<ByteString> readable =
+        info.getKeysList().stream().filter(call.permit().permissions()::mayRead).toList();
+    return info.getGrantedSeconds() == 0
+        ? Optional.empty()
+        : Optional.of(
+            new LeaseEntry(
+                id,
+                info.toBuilder().clearKeys().build(),
+                readable.stream().limit(SHOWN_KEYS_OF_LEASE).toList(),
+                readable.size() > SHOWN_KEYS_OF_LEASE));
+  }
+
+  private static <T> T await(CompletableFuture<T> future) {
+    try {
+      return future.join();
+    } catch (CompletionException e) {
+      throw EtcdErrors.statusOf(e).asRuntimeException();
+    }
+  }
+}

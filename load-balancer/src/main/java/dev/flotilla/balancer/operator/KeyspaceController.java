@@ -1,0 +1,182 @@
+package dev.flotilla.balancer.operator;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.etcd.KeyspaceBrowser;
+import dev.flotilla.balancer.etcd.KeyspaceBrowser.Page;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.http.QueryString;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.range.KeyInterval;
+import io.grpc.StatusRuntimeException;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Keys, leases and locks of the etcd keyspaces, in pages for the dashboard. */
+@RestController
+public final class KeyspaceController {
+  private static final int DEFAULT_LIMIT = 25;
+  private static final int MAX_LIMIT = 100;
+  private static final int SHOWN_VALUE_BYTES = 256;
+  private static final Set<String> FOR_LEASES = Set.of("group", "limit", "cursor");
+  private static final Set<String> FOR_KEYS = Set.of("group", "limit", "cursor", "prefix");
+
+  private final KvService service;
+  private final MvccService keyspaces;
+
+  KeyspaceController(KvService service, OperatorServices operator) {
+    this.service = service;
+    this.keyspaces = operator.keyspaces();
+  }
+
+  @GetMapping("/api/keyspace/keys")
+  ObjectNode keys(WebRequest request) {
+    QueryString query = QueryString.parse(request.query(), FOR_KEYS);
+    return page(
+        request,
+        query,
+        "keys",
+        browser -> browser.keys(range(query), limit(query)),
+        KeyspaceController::addKey);
+  }
+
+  private static void addKey(KeyValue kv, ObjectNode json) {
+    ByteString value = kv.getValue();
+    json.put("keyBase64", kv.getKey().toByteArray())
+        .put("valueBase64", value.substring(0, Math.min(value.size(), SHOWN_VALUE_BYTES)).toByteArray())
+        .put("size", value.size())
+        .put("revision", kv.getModRevision())
+        .put("version", kv.getVersion())
+        .put("lease", kv.getLease() == 0 ? null : id(kv.getLease()));
+  }
+
+  @GetMapping("/api/keyspace/locks")
+  ObjectNode locks(WebRequest request) {
+    QueryString query = QueryString.parse(request.query(), FOR_KEYS);
+    return page(
+        request,
+        query,
+        "locks",
+        browser -> browser.locks(range(query), limit(query)),
+        (lock, json) ->
+            json.put("nameBase64", lock.name().toByteArray())
+                .put("lease", id(lock.holder().getLease()))
+                .put("token", lock.holder().getCreateRevision())
+                .put("waiters", lock.waiters()));
+  }
+
+  @GetMapping("/api/keyspace/leases")
+  ObjectNode leases(WebRequest request) {
+    QueryString query = QueryString.parse(request.query(), FOR_LEASES);
+    return page(
+        request,
+        query,
+        "leases",
+        browser -> browser.leases(lastLease(query), limit(query)),
+        (lease, json) -> {
+          json.put("id", id(lease.id()))
+              .put("owner", lease.info().getOwner().isEmpty() ? null : lease.info().getOwner())
+              .put("grantedSeconds", lease.info().getGrantedSeconds())
+              .put("remainingSeconds", lease.info().getRemainingSeconds())
+              .put("moreKeys", lease.moreKeys());
+          ArrayNode keys = json.putArray("keysBase64");
+          lease.keys().forEach(key -> keys.add(key.toByteArray()));
+        });
+  }
+
+  private <T> ObjectNode page(
+      WebRequest request,
+      QueryString query,
+      String field,
+      Function<KeyspaceBrowser, Page<T, ?>> read,
+      BiConsumer<T, ObjectNode> describe) {
+    // Never meta, which has the hashes of tokens and passwords.
+    List<GroupView> groups =
+        service.groups().stream()
+            .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
+            .toList();
+    GroupView chosen =
+        groups.stream()
+            .filter(group -> query.text("group").map(group.name()::equals).orElse(true))
+            .findFirst()
+            .orElseThrow(() -> HttpProblem.notFound("the cluster has no such etcd keyspace"));
+    Page<T, ?> page;
+    try {
+      page = read.apply(new KeyspaceBrowser(keyspaces, chosen.id(), request.permit()));
+    } catch (StatusRuntimeException e) {
+      throw problem(e);
+    }
+    ObjectNode json = JsonBody.object().put("group", chosen.name());
+    groups.stream().map(GroupView::name).forEach(json.putArray("groups")::add);
+    ArrayNode items = json.putArray(field);
+    page.items().forEach(item -> describe.accept(item, items.addObject()));
+    return json.put(
+        "cursor",
+        switch (page.next()) {
+          case ByteString key -> Base64.getUrlEncoder().withoutPadding().encodeToString(key.toByteArray());
+          case Long lease -> id(lease);
+          case null, default -> null;
+        });
+  }
+
+  /** As etcdctl shows it. */
+  private static String id(long lease) {
+    return "%016x".formatted(lease);
+  }
+
+  private static KeyInterval range(QueryString query) {
+    try {
+      byte[] from = Base64.getUrlDecoder().decode(query.bytes("cursor"));
+      return KeyInterval.ofPrefix(ByteString.copyFrom(query.bytes("prefix")))
+          .intersect(new KeyInterval(ByteString.copyFrom(from), null));
+    } catch (IllegalArgumentException e) {
+      throw badCursor();
+    }
+  }
+
+  private static @Nullable Long lastLease(QueryString query) {
+    try {
+      return query.text("cursor").map(text -> Long.parseUnsignedLong(text, 16)).orElse(null);
+    } catch (NumberFormatException e) {
+      throw badCursor();
+    }
+  }
+
+  private static HttpProblem badCursor() {
+    return HttpProblem.badRequest("cursor must be that of the page before");
+  }
+
+  private static int limit(QueryString query) {
+    String text = query.text("limit").orElse(String.valueOf(DEFAULT_LIMIT));
+    if (!text.matches("[1-9][0-9]{0,2}") || Integer.parseInt(text) > MAX_LIMIT) {
+      throw HttpProblem.badRequest("limit must be 1 to " + MAX_LIMIT);
+    }
+    return Integer.parseInt(text);
+  }
+
+  private static HttpProblem problem(StatusRuntimeException error) {
+    String detail = String.valueOf(error.getStatus().getDescription()).replace("etcdserver: ", "");
+    return switch (error.getStatus().getCode()) {
+      case PERMISSION_DENIED ->
+          HttpProblem.refused(403, "FORBIDDEN", "you may not read all keys with this prefix");
+      case INVALID_ARGUMENT -> HttpProblem.badRequest(detail);
+      case RESOURCE_EXHAUSTED -> HttpProblem.overloaded(429, detail);
+      case UNAVAILABLE, DEADLINE_EXCEEDED -> HttpProblem.unavailable(detail);
+      default -> HttpProblem.internal(WebResponse.ResponseMeta.NONE, detail);
+    };
+  }
+}
