@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.commands;
 
-import dev.flotilla.launcher.shell.ShellCommand;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.UnknownOutcomeException;
@@ -34,6 +33,7 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.recover.RecoverCommand;
 import dev.flotilla.launcher.restart.RestartCommand;
 import dev.flotilla.launcher.restore.RestoreCommand;
+import dev.flotilla.launcher.shell.ShellCommand;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.launcher.topology.GroupsCommand;
 import dev.flotilla.launcher.topology.NodesCommand;

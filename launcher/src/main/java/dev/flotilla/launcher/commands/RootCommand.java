@@ -20,6 +20,7 @@ import picocli.CommandLine.Command;
       "  flotilla set greeting hello       in another terminal",
       "  flotilla get greeting",
       "  flotilla status                   leaders and replication lag",
+      "  flotilla shell                    many commands in one process, with history and completion",
       "  flotilla demo                     a guided tour: a leader dies, nothing is lost",
       "  flotilla groups add g4            grow the running cluster",
       "",

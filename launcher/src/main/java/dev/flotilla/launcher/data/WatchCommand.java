@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Change;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Watch;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;

@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.options;
 
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
@@ -11,7 +9,9 @@ import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

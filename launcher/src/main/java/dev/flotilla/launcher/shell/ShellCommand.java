@@ -79,6 +79,7 @@ public final class ShellCommand implements Callable<Integer> {
   }
 
   @Override
+  @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
   public Integer call() throws IOException, InterruptedException {
     ShellSession session = new ShellSession(commands, terminal, givenOptions());
     Console console = System.console();
@@ -112,7 +113,11 @@ public final class ShellCommand implements Callable<Integer> {
     int first = ExitCode.DONE;
     try {
       TextLines lines = new TextLines(in, MAX_LINE_BYTES);
-      for (Optional<String> line; !session.hasEnded() && (line = lines.next()).isPresent(); ) {
+      while (!session.hasEnded()) {
+        Optional<String> line = lines.next();
+        if (line.isEmpty()) {
+          break;
+        }
         int code = session.run(line.get());
         if (code != ExitCode.DONE) {
           terminal.problem("Line %d ended with exit code %d.".formatted(lines.number(), code));

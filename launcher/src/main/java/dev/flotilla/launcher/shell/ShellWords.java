@@ -42,7 +42,8 @@ final class ShellWords {
         quote = c;
         inWord = true;
       } else if (c == '\\') {
-        throw CommandFailure.usage("The line ends with a backslash.", "Write a command on one line.");
+        throw CommandFailure.usage(
+            "The line ends with a backslash.", "Write a command on one line.");
       } else if (OPERATORS.indexOf(c) >= 0) {
         throw CommandFailure.usage(
             "This shell has no pipes, redirections or lists of commands, but the line has " + c,

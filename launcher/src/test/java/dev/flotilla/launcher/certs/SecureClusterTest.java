@@ -152,6 +152,9 @@ class SecureClusterTest {
           here(command)
               .replace("shop.yaml", temp.resolve("shop.yaml").toString())
               .replace("tls/", temp.resolve("tls") + "/");
+      if (!text.startsWith("flotilla ")) {
+        return ClientProgram.run(text);
+      }
       CommandRun run = new CommandRun();
       assertThat(run.run(text.substring("flotilla ".length()).split(" ")))
           .as("%s%n%s%s", text, run.out(), run.err())
@@ -179,6 +182,8 @@ class SecureClusterTest {
     assertThat(follow("flotilla status ")).contains("leader");
     follow("flotilla set ");
     assertThat(follow("flotilla get ")).isEqualTo("hello\n");
+    assertThat(follow("curl ")).contains("hello");
+    assertThat(follow("etcdctl ")).contains("OK");
   }
 
   /** As the unit {@code flotilla-restart@} does, on a machine without the admin key. */

@@ -46,7 +46,10 @@ final class ApiPageTest {
     String guide = Files.readString(ROOT.resolve("docs/api.md"));
     String section = guide.substring(guide.indexOf("## A node's routes"));
 
-    assertThat(Pattern.compile("\"(/[a-z][a-z/-]+)\"").matcher(Files.readString(NODE_ROUTES)).results())
+    assertThat(
+            Pattern.compile("\"(/[a-z][a-z/-]+)\"")
+                .matcher(Files.readString(NODE_ROUTES))
+                .results())
         .hasSizeGreaterThan(5)
         .allSatisfy(path -> assertThat(section).containsPattern(" " + path.group(1) + "[`?]"));
   }
@@ -59,7 +62,8 @@ final class ApiPageTest {
             item.forEachEntry((method, operation) -> {
               if (!method.equals("parameters")) {
                 String route = method.toUpperCase(Locale.ROOT) + " " + path;
-                index.add(row(link("`" + route + "`", route), operation.path("summary").asString()));
+                index.add(
+                    row(link("`" + route + "`", route), operation.path("summary").asString()));
                 route(route, item, operation);
               }
             }));
@@ -179,7 +183,10 @@ final class ApiPageTest {
       return link(name, name);
     }
     JsonNode plain = resolved(schema);
-    String type = plain.has("items") ? "list of " + type(plain.path("items")) : plain.path("type").asString("");
+    String type =
+        plain.has("items")
+            ? "list of " + type(plain.path("items"))
+            : plain.path("type").asString("");
     return type + (plain.has("nullable") ? " or null" : "");
   }
 

@@ -2,20 +2,26 @@ package dev.flotilla.launcher.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterDocument;
+import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.text.Units;
 import java.io.IOException;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** docs/configuration.md lists every key for tuning, with its default. */
+/** docs/configuration.md lists every key, and those for tuning with their defaults. */
 final class ConfigurationPageTest {
   private static final Path PAGE = Path.of("..", "docs", "configuration.md");
   private static final Pattern ROW =
@@ -42,6 +48,29 @@ final class ConfigurationPageTest {
       }
     }
     assertThat(listed).isEqualTo(expected);
+  }
+
+  @Test
+  void thePageNamesEveryKeyOfTheClusterFile() throws IOException {
+    String page = Files.readString(PAGE);
+    List<String> keys = keys("", ClusterDocument.class).toList();
+
+    assertThat(keys).contains("cluster", "nodes.N.zone", "balancer.jwt.issuer");
+    assertThat(keys.stream().filter(key -> !page.contains("`" + key + "`"))).isEmpty();
+  }
+
+  private static Stream<String> keys(String prefix, Class<?> section) {
+    return Stream.of(section.getRecordComponents())
+        .flatMap(key -> {
+          String name = prefix + kebab(key.getName());
+          Class<?> type =
+              key.getGenericType() instanceof ParameterizedType list
+                  ? (Class<?>) list.getActualTypeArguments()[0]
+                  : key.getType();
+          return type.isRecord() && type != ClusterConfig.Endpoint.class && type != HostPort.class
+              ? keys(name + (type == key.getType() ? "." : ".N."), type)
+              : Stream.of(name);
+        });
   }
 
   private static String kebab(String name) {

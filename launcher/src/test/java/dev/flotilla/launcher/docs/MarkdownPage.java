@@ -1,16 +1,17 @@
 package dev.flotilla.launcher.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.ArrayList;
-import java.util.stream.Stream;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A page of the documentation: its headings' anchors, and its links. */
 public record MarkdownPage(Path file, String text) {
@@ -42,7 +43,9 @@ public record MarkdownPage(Path file, String text) {
     return pages;
   }
 
-  /** Fails unless a page under docs/ has this text. {@code -Dflotilla.docs=write} writes it first. */
+  /**
+   * Fails unless a page under docs/ has this text. {@code -Dflotilla.docs=write} writes it first.
+   */
   static void assertGenerated(String name, String text) throws IOException {
     Path page = ROOT.resolve("docs").resolve(name);
     if ("write".equals(System.getProperty("flotilla.docs"))) {

@@ -88,31 +88,33 @@ final class MetricsPageTest {
                     + " also have the label `node`.",
                 "No label holds a key, and a group's series end when it is removed. Alert rules"
                     + " and dashboards are in `deploy/`.",
-                "`MetricsPageTest` writes this page.",
+                "The [Java client](client.md#metrics-and-log) has metrics of its own.",
                 "",
                 "## Nodes",
                 ""));
-    table(lines, nodes);
+    table(lines, nodes, Set.of("node"));
     lines.addAll(List.of("", "## Balancers", ""));
-    table(lines, balancer);
+    table(lines, balancer, Set.of());
     lines.addAll(
         List.of(
             "",
             "## Both",
             "",
-            "Every process also has Micrometer's `jvm_*` and `process_*` metrics, and with TLS",
+            "Every process also has Micrometer's `jvm_*` and `process_*` metrics. With TLS, the gauges",
             "`flotilla_certificate_expiry_timestamp_seconds` and"
-                + " `flotilla_authority_expiry_timestamp_seconds`.",
+                + " `flotilla_authority_expiry_timestamp_seconds` say when its",
+            "certificate and its authority expire, in seconds since 1970.",
             "Nodes in one process show the same figures for these.",
             ""));
     return String.join("\n", lines);
   }
 
-  private static void table(List<String> lines, String scrape) {
+  private static void table(List<String> lines, String scrape, Set<String> everywhere) {
     lines.add("| metric | kind | labels | meaning |");
     lines.add("| --- | --- | --- | --- |");
     for (Metric metric : metrics(scrape).values()) {
-      List<String> labels = metric.labels().stream().filter(name -> !name.equals("node")).toList();
+      List<String> labels =
+          metric.labels().stream().filter(name -> !everywhere.contains(name)).toList();
       lines.add(
           "| `%s` | %s | %s | %s |"
               .formatted(metric.name(), metric.type(), quoted(labels), metric.help().strip()));

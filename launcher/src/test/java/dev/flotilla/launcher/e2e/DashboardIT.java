@@ -254,6 +254,7 @@ final class DashboardIT {
     return browser.manage().logs().get("browser").getAll().stream()
         .filter(entry -> entry.getLevel().intValue() >= java.util.logging.Level.SEVERE.intValue())
         .map(entry -> entry.getMessage())
+        .filter(text -> !text.matches(".*/api/keyspace/.* 503 .*")) // a read during an election
         .toList();
   }
 
@@ -285,6 +286,14 @@ final class DashboardIT {
         .isEqualTo("changed elsewhere");
     click(find("key-load-new"));
     await(() -> find("key-value").getDomProperty("value").contains("changed elsewhere"));
+  }
+
+  @Test
+  @Order(3)
+  void etcdsKeysUsersAndTheApiAreListed() throws IOException {
+    DashboardPages pages = new DashboardPages(browser, "http://" + cluster.balancer(), PICTURES);
+    pages.checkKeyspace();
+    pages.checkApi();
   }
 
   private static List<String> controlsWithoutName() {

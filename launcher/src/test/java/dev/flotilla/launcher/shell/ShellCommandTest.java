@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.shell;
 
-import java.util.regex.Pattern;
-import org.jline.terminal.Size;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,10 +23,12 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.jline.terminal.Size;
 import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.impl.ExternalTerminal;
 import org.junit.jupiter.api.AfterAll;
@@ -132,7 +132,9 @@ final class ShellCommandTest {
     pipe("set shop/1 a\nset shop/2 b\n");
     ShellCompleter completer = new ShellCompleter(session());
 
-    assertThat(completer.candidates(List.of(), "s")).contains("set", "scan").doesNotContain("shell");
+    assertThat(completer.candidates(List.of(), "s"))
+        .contains("set", "scan")
+        .doesNotContain("shell");
     assertThat(completer.candidates(List.of("help", "groups"), "w")).containsExactly("weight");
     assertThat(completer.candidates(List.of("set"), "--if"))
         .containsExactly("--if-absent", "--if-revision");
@@ -194,7 +196,7 @@ final class ShellCommandTest {
       console =
           new ExternalTerminal(
               "test", "xterm", Channels.newInputStream(pipe.source()), screen, UTF_8);
-      console.setSize(new Size(120, 40));
+      console.setSize(Size.of(120, 40));
       Prompt prompt = new Prompt(session(), run.terminal, console, history);
       shell =
           new FutureTask<>(() -> {

@@ -152,7 +152,8 @@ public final class KeyspaceBrowser {
 
   /** Empty if it has ended meanwhile. */
   private Optional<LeaseEntry> lease(long id) {
-    Query query = Query.newBuilder().setLease(GetLease.newBuilder().setId(id).setKeys(true)).build();
+    Query query =
+        Query.newBuilder().setLease(GetLease.newBuilder().setId(id).setKeys(true)).build();
     LeaseInfo info = await(store.read(query, call.options())).result().getLease();
     List<ByteString> readable =
         info.getKeysList().stream().filter(call.permit().permissions()::mayRead).toList();

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.proto.mvcc.v1.LeasePage;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.LeaseInfo;
+import dev.flotilla.proto.mvcc.v1.LeasePage;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;

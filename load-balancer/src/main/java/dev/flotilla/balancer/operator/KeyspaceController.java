@@ -57,7 +57,9 @@ public final class KeyspaceController {
   private static void addKey(KeyValue kv, ObjectNode json) {
     ByteString value = kv.getValue();
     json.put("keyBase64", kv.getKey().toByteArray())
-        .put("valueBase64", value.substring(0, Math.min(value.size(), SHOWN_VALUE_BYTES)).toByteArray())
+        .put(
+            "valueBase64",
+            value.substring(0, Math.min(value.size(), SHOWN_VALUE_BYTES)).toByteArray())
         .put("size", value.size())
         .put("revision", kv.getModRevision())
         .put("version", kv.getVersion())
@@ -127,7 +129,8 @@ public final class KeyspaceController {
     return json.put(
         "cursor",
         switch (page.next()) {
-          case ByteString key -> Base64.getUrlEncoder().withoutPadding().encodeToString(key.toByteArray());
+          case ByteString key ->
+              Base64.getUrlEncoder().withoutPadding().encodeToString(key.toByteArray());
           case Long lease -> id(lease);
           case null, default -> null;
         });

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.web;
 
-import dev.flotilla.balancer.operator.KeyspaceController;
 import dev.flotilla.balancer.operator.AccessController;
 import dev.flotilla.balancer.operator.EventsController;
+import dev.flotilla.balancer.operator.KeyspaceController;
 import dev.flotilla.balancer.operator.LogInController;
 import dev.flotilla.balancer.operator.OperationsController;
 import dev.flotilla.balancer.operator.PlacementController;

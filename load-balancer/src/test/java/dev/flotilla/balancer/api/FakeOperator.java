@@ -59,12 +59,14 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   }
 
   OperatorServices services() {
-    return new OperatorServices(this, monitor(), watch, keyspace, operations(), this, "test", null, false);
+    return new OperatorServices(
+        this, monitor(), watch, keyspace, operations(), this, "test", null, false);
   }
 
   /** With fault injection disabled. */
   OperatorServices servicesWithoutChaos() {
-    return new OperatorServices(this, monitor(), watch, keyspace, operations(), null, "test", null, false);
+    return new OperatorServices(
+        this, monitor(), watch, keyspace, operations(), null, "test", null, false);
   }
 
   @Override

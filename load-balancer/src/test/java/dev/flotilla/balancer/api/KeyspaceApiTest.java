@@ -153,7 +153,8 @@ final class KeyspaceApiTest {
 
   @Test
   void wrongLimitsAndCursorsAreRefused() {
-    for (String path : List.of("keys?limit=0", "locks?limit=101", "keys?cursor=*", "leases?cursor=x")) {
+    for (String path :
+        List.of("keys?limit=0", "locks?limit=101", "keys?cursor=*", "leases?cursor=x")) {
       assertThat(get("admin", path).statusCode()).as(path).isEqualTo(400);
     }
   }

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.etcd.LocalKeyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.KvAnswer;
