@@ -2,6 +2,7 @@ package dev.flotilla.balancer.view;
 
 import dev.flotilla.balancer.view.Traffic.Latency;
 import dev.flotilla.balancer.view.Traffic.Rates;
+import dev.flotilla.client.routing.GroupView;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -62,7 +63,8 @@ public final class TrafficMeter implements Supplier<Traffic> {
     double failed = 0;
     for (Counter failures : registry.find("flotilla_balancer_failures").counters()) {
       double rate = growth(failures) / seconds;
-      failed += rate;
+      // Only the balancer itself calls meta, and at a start it does so before there is a leader.
+      failed += tag(failures, "group").equals(GroupView.META) ? 0 : rate;
       byGroup.merge(tag(failures, "group"), new Rates(0, 0, rate), Rates::plus);
     }
     double retries = 0;

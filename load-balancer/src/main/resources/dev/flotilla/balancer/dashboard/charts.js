@@ -14,7 +14,7 @@ const RATE_LINES = [
   { name: 'delete', colour: '--line-3', dash: [2, 3] },
   { name: 'scan', colour: '--line-4', dash: [10, 3, 2, 3] },
   { name: 'other', colour: '--line-5', dash: [14, 3] },
-  { name: 'failed', colour: '--line-bad', dash: [4, 2] },
+  { name: 'failed', colour: '--line-bad', dash: [4, 2], hiddenAtZero: true },
 ];
 
 const LATENCY_LINES = [
@@ -104,7 +104,8 @@ class Chart {
           {},
           ...lines.map((line) => ({
             label: line.name,
-            stroke: () => colour(line.colour),
+            stroke: (plot, index) =>
+              line.hiddenAtZero && !plot.data?.[index]?.some((value) => value > 0) ? 'transparent' : colour(line.colour),
             dash: line.dash,
             width: 1.5,
             spanGaps: false,

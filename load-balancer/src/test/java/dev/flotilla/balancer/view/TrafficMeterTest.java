@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class TrafficMeterTest {
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private final RequestMetrics metrics = new RequestMetrics(registry, Map.of(1, "g1"));
+  private final RequestMetrics metrics = new RequestMetrics(registry, Map.of(1, "g1", 2, "meta"));
   private long nanos;
   private final TrafficMeter meter = new TrafficMeter(registry, () -> 3, () -> nanos);
 
@@ -46,6 +46,17 @@ final class TrafficMeterTest {
     assertThat(traffic.failed()).isEqualTo(0.5);
     assertThat(traffic.retries()).isEqualTo(0.5);
     assertThat(traffic.inFlight()).isEqualTo(3);
+  }
+
+  @Test
+  void theBalancersOwnFailuresAtMetaAreNotThoseOfCallers() {
+    metrics.refused(
+        Op.MVCC_QUERY,
+        new KvAnswer.Failed(2, 0, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED, "no leader"));
+    nanos += Duration.ofSeconds(1).toNanos();
+    Traffic traffic = meter.get();
+    assertThat(traffic.failed()).isZero();
+    assertThat(traffic.byGroup()).containsEntry("meta", new Rates(1, 0, 1));
   }
 
   @Test
