@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.apply.SavedStateMachine;
@@ -142,6 +143,15 @@ final class ParallelApplyTest {
     return client.command(node.handler()::submit, group, text, TIMEOUT_SECONDS * 1_000);
   }
 
+  private long query(int group, String text) {
+    return client.query(
+        node.handler()::submit,
+        group,
+        text,
+        ReadConsistency.READ_CONSISTENCY_UNSPECIFIED,
+        TIMEOUT_SECONDS * 1_000);
+  }
+
   private String result(long id) {
     if (!client.isAnswered(id)) {
       await()
@@ -154,7 +164,7 @@ final class ParallelApplyTest {
 
   @Test
   void h26AReadAndAWriteThatWaitForTheDiskHoldUpOnlyTheirOwnGroups() throws Exception {
-    long read = client.query(node.handler()::submit, 1, SLOW);
+    long read = query(1, SLOW);
     long write = command(2, SLOW);
     assertThat(waiting.tryAcquire(2, TIMEOUT_SECONDS, SECONDS)).isTrue();
     long behind = command(2, "");
@@ -162,7 +172,7 @@ final class ParallelApplyTest {
 
     for (int group = 3; group <= GROUPS; group++) {
       assertThat(result(command(group, ""))).isEqualTo("1");
-      assertThat(result(client.query(node.handler()::submit, group, ""))).isEqualTo("1");
+      assertThat(result(query(group, ""))).isEqualTo("1");
     }
     assertThat(node.deleteReplica(3, 0).get(TIMEOUT_SECONDS, SECONDS)).isTrue();
     assertThat(node.openReplica(spec(GROUPS + 1)).get(TIMEOUT_SECONDS, SECONDS)).isTrue();
