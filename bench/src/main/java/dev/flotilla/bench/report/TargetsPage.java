@@ -29,7 +29,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
               List.of(Experiment.LOADING)),
           new Question(
               "Many groups",
-              "Three nodes host one group or 128, and take writes over the native stream. More groups make smaller batches.",
+              "Three nodes host one group or 128, and take writes over the native stream. More groups make smaller batches. The cluster with 128 groups is paused during the turns of the other.",
               List.of(Experiment.GROUP_WRITES)),
           new Question(
               "The native stream",
@@ -106,11 +106,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
                 .map(each -> each.getKey() + " " + each.getValue())
                 .collect(Collectors.joining(", ")));
     text.paragraph(
-        "Unless a section says otherwise, 64 requests are in flight for 100,000 keys with values of 128 bytes. Every write is fsynced on a majority, and every read is linearizable. The systems take turns; those that waited used %.0f %% of one core in the median turn. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.",
-        100
-            * Spread.of(run.samples().stream().mapToDouble(Sample::idleCores))
-                .orElseThrow()
-                .median());
+        "Unless a section says otherwise, 64 requests are in flight for 100,000 keys with values of 128 bytes. Every write is fsynced on a majority, and every read is linearizable. The systems take turns; the column *others* has the share of one core that those which waited used meanwhile. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.");
   }
 
   private void table(MarkdownText text, List<Experiment> experiments) {
@@ -128,6 +124,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
         "p99, ms",
         "processor, µs",
         "written, bytes",
+        "others",
         "failed");
     for (Experiment experiment : experiments) {
       for (Subject subject : Subject.values()) {
@@ -144,6 +141,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
                   : "–",
               median(turns, Sample::cpuMicros),
               format("%,.0f", spread(turns, Sample::writtenBytes).median()),
+              format("%.0f %%", 100 * spread(turns, Sample::idleCores).median()),
               format("%,d", turns.stream().mapToLong(Sample::failures).sum()));
         }
       }

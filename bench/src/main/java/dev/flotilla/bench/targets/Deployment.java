@@ -4,6 +4,7 @@ import dev.flotilla.bench.compare.client.EtcdDrivers;
 import dev.flotilla.bench.compare.client.TurnClient;
 import dev.flotilla.bench.compare.server.Await;
 import dev.flotilla.bench.compare.server.FlotillaStarter;
+import dev.flotilla.bench.compare.server.LocalHttp;
 import dev.flotilla.bench.compare.server.Processes;
 import dev.flotilla.bench.compare.server.Starter;
 import java.io.IOException;
@@ -12,7 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -40,6 +43,26 @@ final class Deployment {
 
   boolean isWhole() {
     return pids().stream().allMatch(pid -> ProcessHandle.of(pid).isPresent());
+  }
+
+  /** Stops all of Flotilla's processes where they are. */
+  void pause() throws IOException, InterruptedException {
+    signal("STOP");
+  }
+
+  /** Lets them go on, and waits until every group has a leader again. */
+  void resume() throws IOException, InterruptedException {
+    signal("CONT");
+    for (JsonNode node : clusterFile().path("nodes")) {
+      String address = node.path("http").asString();
+      Await.until(address + " is ready", ELECTION_LIMIT, () -> LocalHttp.isReady(address));
+    }
+  }
+
+  private void signal(String name) throws IOException, InterruptedException {
+    String pids = pids().stream().map(String::valueOf).collect(Collectors.joining(" "));
+    processes.run(
+        "kill", List.of("sh", "-c", "kill -" + name + " " + pids), Map.of(), ELECTION_LIMIT);
   }
 
   /** The host:port of Flotilla's balancer, or of the only server. */

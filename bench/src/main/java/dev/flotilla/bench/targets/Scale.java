@@ -13,7 +13,7 @@ record Scale(int rounds, boolean quick) {
   private static final int QUICK_DIVISOR = 50;
 
   int seconds(int full) {
-    return quick ? 1 : full;
+    return quick ? 2 : full;
   }
 
   int count(int full) {

@@ -8,6 +8,7 @@ import dev.flotilla.bench.compare.client.Trial.Cell;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.targets.Testbed.Kind;
 import dev.flotilla.bench.targets.Turns.Entrant;
@@ -16,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The parts that use Flotilla's native stream. */
-record StreamParts(Testbed testbed, Turns turns, JavaClients clients) {
+record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scale) {
 
   /** A system with its names for a shared connection, and for one for each client. */
   private record Rival(Subject subject, Kind kind, String shared, String separate) {}
@@ -30,12 +31,24 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients) {
   void groups() throws IOException, InterruptedException {
     warmUpFlotilla(Mix.SET);
     warmUp(Kind.MANY_GROUPS, STREAM, Mix.SET, 50);
-    turns.measure(
-        Experiment.GROUP_WRITES,
-        5,
-        List.of(
-            entrant(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET),
-            entrant(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET)));
+    Deployment cluster = testbed.get(Kind.MANY_GROUPS);
+    Entrant one = entrant(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET);
+    Entrant many = entrant(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET);
+    List<Sample> samples = new ArrayList<>();
+    for (int round = 1; round <= scale.rounds(); round++) {
+      for (Entrant entrant : Turns.inOrder(round, List.of(many, one))) {
+        boolean isOne = entrant.subject() == Subject.ONE_GROUP;
+        if (isOne) {
+          cluster.pause(); // the heartbeats of so many groups would slow the other cluster down
+        }
+        samples.add(turns.take(Experiment.GROUP_WRITES, round, 4, entrant));
+        if (isOne) {
+          cluster.resume();
+          many.generator().run(scale.seconds(2)); // the client finds the new leaders
+        }
+      }
+    }
+    turns.store(Experiment.GROUP_WRITES, samples);
   }
 
   void stream() throws IOException, InterruptedException {

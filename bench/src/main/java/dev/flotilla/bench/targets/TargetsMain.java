@@ -202,7 +202,7 @@ public final class TargetsMain implements Callable<Integer> {
       throws IOException, InterruptedException {
     JavaClients clients = new JavaClients(testbed, scale);
     DataParts data = new DataParts(testbed, turns, scale);
-    StreamParts stream = new StreamParts(testbed, turns, clients);
+    StreamParts stream = new StreamParts(testbed, turns, clients, scale);
     EtcdParts etcd = new EtcdParts(testbed, turns, clients, scale, kubeApiServer);
     StartParts starts = new StartParts(testbed, turns, scale);
     switch (part) {
