@@ -21,6 +21,7 @@
   <modules>
     <module>proto</module>
     <module>client</module>
+    <module>client/bundle</module>
     <module>client/spring-boot-starter</module>
     <module>raft-node</module>
     <module>kv-fsm</module>
@@ -37,6 +38,8 @@
 
   <properties>
     <java.release>25</java.release>
+    <!-- The oldest Java that runs a module's main code. What applications depend on sets 21. -->
+    <main.release>${java.release}</main.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <!-- A fixed timestamp makes two builds of one commit produce the same jars. -->
@@ -50,6 +53,11 @@
     <compiler.maxWarnings>1</compiler.maxWarnings>
     <format.phase>none</format.phase>
     <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
+
+    <!-- -Prelease and -Pfull also make what is published: bills of materials, sources, Javadoc, a Maven repository. -->
+    <release.phase>none</release.phase>
+    <!-- Other builds fill the jar flotilla-client only when they install it. -->
+    <bundle.phase>install</bundle.phase>
 
     <!-- Compiled into every module's tests. -->
     <test.support>${maven.multiModuleProjectDirectory}/testing/src/main</test.support>
@@ -96,6 +104,9 @@
     <maven-jar-plugin.version>3.5.1</maven-jar-plugin.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
     <maven-install-plugin.version>3.1.4</maven-install-plugin.version>
+    <maven-deploy-plugin.version>3.1.4</maven-deploy-plugin.version>
+    <maven-shade-plugin.version>3.6.2</maven-shade-plugin.version>
+    <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
 
@@ -122,7 +133,7 @@
       </dependency>
       <dependency>
         <groupId>dev.flotilla</groupId>
-        <artifactId>flotilla-client</artifactId>
+        <artifactId>flotilla-client-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -317,6 +328,73 @@
           <artifactId>maven-install-plugin</artifactId>
           <version>${maven-install-plugin.version}</version>
         </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-deploy-plugin</artifactId>
+          <version>${maven-deploy-plugin.version}</version>
+          <executions>
+            <execution>
+              <!-- What applications depend on gives this a phase, and goes into the repository target/repository. -->
+              <id>stage</id>
+              <phase>none</phase>
+              <goals>
+                <goal>deploy</goal>
+              </goals>
+              <configuration>
+                <altDeploymentRepository>stage::file:${maven.multiModuleProjectDirectory}/target/repository</altDeploymentRepository>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>${maven-javadoc-plugin.version}</version>
+          <configuration>
+            <release>${main.release}</release>
+            <doclint>none</doclint>
+            <quiet>true</quiet>
+            <notimestamp>true</notimestamp>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+            </additionalJOptions>
+            <additionalOptions>--no-fonts</additionalOptions>
+          </configuration>
+          <executions>
+            <execution>
+              <id>javadoc</id>
+              <phase>${release.phase}</phase>
+              <goals>
+                <goal>jar</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <!-- CycloneDX writes a program's software bill of materials, which vulnerability scanners read. -->
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>${cyclonedx-maven-plugin.version}</version>
+          <executions>
+            <execution>
+              <id>bill-of-materials</id>
+              <phase>${release.phase}</phase>
+              <goals>
+                <goal>makeBom</goal>
+              </goals>
+              <configuration>
+                <projectType>application</projectType>
+                <includeProvidedScope>false</includeProvidedScope>
+                <outputFormat>json</outputFormat>
+                <outputName>sbom.cdx</outputName>
+                <outputDirectory>${project.build.directory}/flotilla</outputDirectory>
+                <skipNotDeployed>false</skipNotDeployed>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
         <!-- Puts a program's jars into one folder, its class path; for the modules that declare this plugin. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -366,7 +444,8 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>${maven-compiler-plugin.version}</version>
           <configuration>
-            <release>${java.release}</release>
+            <release>${main.release}</release>
+            <testRelease>${java.release}</testRelease>
             <parameters>true</parameters>
             <proc>none</proc>
           </configuration>
@@ -473,6 +552,21 @@
         </plugin>
       </plugins>
     </pluginManagement>
+
+    <plugins>
+      <!-- The published poms name this one as their parent. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-deploy-plugin</artifactId>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <id>stage</id>
+            <phase>${release.phase}</phase>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>
@@ -579,6 +673,15 @@
       </build>
     </profile>
 
+    <!-- deploy/packages/build.sh builds with this. -->
+    <profile>
+      <id>release</id>
+      <properties>
+        <release.phase>package</release.phase>
+        <bundle.phase>package</bundle.phase>
+      </properties>
+    </profile>
+
     <!-- `mvn verify -Pfull` adds lint, the check of the format, and the slow tests, *IT: injected bugs, faults, containers, a browser. -->
     <profile>
       <id>full</id>
@@ -586,6 +689,8 @@
         <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
         <compiler.maxWarnings>100</compiler.maxWarnings>
         <format.phase>verify</format.phase>
+        <release.phase>package</release.phase>
+        <bundle.phase>package</bundle.phase>
         <excludedGroups/>
       </properties>
       <build>

@@ -25,7 +25,7 @@
     </dependency>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
+      <artifactId>flotilla-client-core</artifactId>
     </dependency>
     <!-- Logback prints the log lines of tests. -->
     <dependency>

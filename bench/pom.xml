@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
+      <artifactId>flotilla-client-core</artifactId>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>

@@ -10,9 +10,9 @@
     <version>0.3.0</version>
   </parent>
 
-  <artifactId>flotilla-client</artifactId>
-  <name>Flotilla client</name>
-  <description>The Java client: finds the cluster, routes by slot, remembers leaders, retries exactly once.</description>
+  <artifactId>flotilla-client-core</artifactId>
+  <name>Flotilla client core</name>
+  <description>The Java client: finds the cluster, routes by slot, remembers leaders, retries exactly once. Applications get it as flotilla-client.</description>
 
   <properties>
     <main.release>21</main.release>
@@ -62,28 +62,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <!-- target/lib holds what the client needs at run time, for projects without Maven. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>assemble-lib</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <excludeGroupIds>io.micrometer,net.javacrumbs.shedlock,org.hdrhistogram,org.latencyutils</excludeGroupIds>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

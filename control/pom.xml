@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
+      <artifactId>flotilla-client-core</artifactId>
     </dependency>
     <!-- hash4j's XXH3-64 places slots on the ring. -->
     <dependency>

@@ -81,6 +81,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
       </plugin>
+      <plugin>
+        <groupId>org.cyclonedx</groupId>
+        <artifactId>cyclonedx-maven-plugin</artifactId>
+      </plugin>
     </plugins>
   </build>
 
@@ -124,6 +128,13 @@
           <artifactId>flotilla-spring-boot-starter</artifactId>
           <version>${project.version}</version>
           <scope>test</scope>
+          <exclusions>
+            <!-- The server has the same classes from flotilla-client-core. -->
+            <exclusion>
+              <groupId>dev.flotilla</groupId>
+              <artifactId>flotilla-client</artifactId>
+            </exclusion>
+          </exclusions>
         </dependency>
         <dependency>
           <groupId>org.springframework.boot</groupId>
@@ -173,27 +184,6 @@
       <id>full</id>
       <build>
         <plugins>
-          <!-- CycloneDX writes the distribution's software bill of materials, which vulnerability scanners read. -->
-          <plugin>
-            <groupId>org.cyclonedx</groupId>
-            <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>${cyclonedx-maven-plugin.version}</version>
-            <executions>
-              <execution>
-                <phase>package</phase>
-                <goals>
-                  <goal>makeBom</goal>
-                </goals>
-                <configuration>
-                  <projectType>application</projectType>
-                  <outputFormat>json</outputFormat>
-                  <outputName>sbom.cdx</outputName>
-                  <outputDirectory>${project.build.directory}/flotilla</outputDirectory>
-                  <skipNotDeployed>false</skipNotDeployed>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
           <!-- Runs the start script's rehearsal before real processes are tested: they start as users' do, in half the time. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>

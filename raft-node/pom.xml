@@ -51,7 +51,7 @@
     <!-- Tests talk to a node's real port as clients do. -->
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
+      <artifactId>flotilla-client-core</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- Logback prints the log lines of tests. -->

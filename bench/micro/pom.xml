@@ -28,7 +28,7 @@
     </dependency>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-client</artifactId>
+      <artifactId>flotilla-client-core</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.flotilla</groupId>

@@ -19,6 +19,20 @@
     <dependency>
       <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-client</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <!-- The client's classes for the compiler, in builds that do not fill the jar above. -->
+    <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-client-core</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <!-- Spring Boot 3 has its health indicators here. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-actuator</artifactId>
+      <version>3.5.16</version>
+      <scope>provided</scope>
     </dependency>
     <!-- Conditions and properties of auto-configurations. -->
     <dependency>
@@ -44,4 +58,55 @@
     <!-- Its tests need a cluster, so they are the launcher's. -->
     <maven.test.skip>true</maven.test.skip>
   </properties>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <proc>full</proc>
+          <annotationProcessorPaths combine.children="append">
+            <!-- Writes the metadata from which editors complete and explain the properties. -->
+            <path>
+              <groupId>org.springframework.boot</groupId>
+              <artifactId>spring-boot-configuration-processor</artifactId>
+              <version>${spring-boot.version}</version>
+            </path>
+          </annotationProcessorPaths>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <phase>${release.phase}</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>sources</classifier>
+              <classesDirectory>${project.build.sourceDirectory}</classesDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-deploy-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>stage</id>
+            <phase>${release.phase}</phase>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -1,6 +1,6 @@
 # One image for nodes, balancers and commands; the arguments select which.
 #
-# build.sh prepares the context: flotilla, start, probe, lib/, LICENSE and optionally jdk/. The build needs neither BuildKit
+# build.sh prepares the context: the archive in flotilla/, LICENSE and optionally jdk/. The build needs neither BuildKit
 # nor a network nor packages of the base image.
 #
 #   BASE      an image with bash and Java 25, or with bash only if the context has jdk/
@@ -25,9 +25,7 @@ RUN echo 'flotilla:x:10001:10001:Flotilla:/var/lib/flotilla:/usr/sbin/nologin' >
 
 # LICENSE makes this step valid without jdk/. The flotilla script looks for Java in JAVA_HOME, on the PATH, and in /opt/jdk.
 COPY LICENSE jdk* /opt/jdk/
-# lib/backup/ has S3 and encryption, which no server loads.
-COPY lib/ /opt/flotilla/lib/
-COPY LICENSE flotilla start probe /opt/flotilla/
+COPY flotilla/ /opt/flotilla/
 
 ARG REHEARSE=yes
 RUN [ "$REHEARSE" != yes ] || { cd /opt/flotilla && ./flotilla rehearse processes && ls node.aot balancer.aot && rm -rf native; }

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Builds the container image from the distribution that `mvn package` writes to launcher/target/flotilla.
+# Builds the container image from the archive.
 #
-#   deploy/docker/build.sh [--base IMAGE] [--jdk DIR] [--tag NAME] [--dist DIR] [--rehearse no]
+#   deploy/docker/build.sh [--base IMAGE] [--jdk DIR] [--tag NAME] [--archive FILE | --dist DIR] [--rehearse no]
 #
 #   --base   base image. Default: the Dockerfile's, which has Java
 #   --jdk    a JDK 25 to put into the image, for a base without Java
 #   --tag    name of the image. Default: flotilla:<version>
-#   --dist   another distribution: a folder with lib/ and lib/backup/
+#   --archive   one of deploy/packages/build.sh. Default: an archive of this checkout's build
+#   --dist   makes the archive from a folder with lib/ and lib/backup/
 #   --rehearse no   without the start caches: the build is two minutes shorter, every start slower
 set -euo pipefail
 
@@ -14,7 +15,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
 readonly here root
 
-base="" jdk="" tag="" rehearse=yes dist="$root/launcher/target/flotilla"
+base="" jdk="" tag="" rehearse=yes archive="" dist=""
 while (($# > 0)); do
   (($# > 1)) || { echo "error: $1 needs a value" >&2; exit 2; }
   case "$1" in
@@ -22,6 +23,7 @@ while (($# > 0)); do
   --jdk) jdk=$2 ;;
   --tag) tag=$2 ;;
   --rehearse) rehearse=$2 ;;
+  --archive) archive=$2 ;;
   --dist) dist=$2 ;;
   *)
     echo "error: unknown option $1" >&2
@@ -31,33 +33,26 @@ while (($# > 0)); do
   shift 2
 done
 
-main_jar=$(compgen -G "$dist/lib/flotilla-launcher-*.jar" | head -n 1) || true
-if [[ -z "$main_jar" ]]; then
-  echo "error: there is no distribution in $dist; build it with: ./flotilla --version" >&2
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+if [[ -z "$archive" ]]; then
+  [[ -n "$dist${FLOTILLA_PREPARED:-}" ]] || "$root/flotilla" backup key --help >/dev/null # builds all that it must
+  archive=$("$root/deploy/packages/archive.sh" "$work" "" "$dist")
+fi
+
+readonly context=$work/context
+mkdir -p "$context/flotilla"
+tar -C "$context/flotilla" -x -p -f "$archive" --strip-components=1 --no-same-owner
+chmod 755 "$context/flotilla"
+cp "$here/Dockerfile" "$context/flotilla/LICENSE" "$context/"
+
+if ! main_jar=$(compgen -G "$context/flotilla/lib/flotilla-launcher-*.jar"); then
+  echo "error: $archive is not an archive of Flotilla" >&2
   exit 1
 fi
 version=${main_jar##*/flotilla-launcher-}
 version=${version%.jar}
 tag=${tag:-flotilla:$version}
-
-plugins="$dist/lib/backup"
-if [[ "$dist" == "$root/launcher/target/flotilla" ]]; then
-  plugins="$root/backup-plugins/target/flotilla/lib"
-  [[ -n "${FLOTILLA_PREPARED:-}" ]] || "$root/flotilla" backup key --help >/dev/null # builds them when it must
-fi
-if ! compgen -G "$plugins/flotilla-backup-plugins-*.jar" >/dev/null; then
-  echo "error: the libraries for S3 and encryption are not in $plugins" >&2
-  exit 1
-fi
-
-context=$(mktemp -d)
-trap 'rm -rf "$context"' EXIT
-mkdir -p "$context/lib/backup"
-cp "$dist"/lib/*.jar "$context/lib/"
-cp "$plugins"/*.jar "$context/lib/backup/"
-cp "$root/LICENSE" "$root/flotilla" "$here/Dockerfile" "$here/start" "$here/probe" "$context/"
-chmod 755 "$context" "$context/lib" "$context/lib/backup" "$context/flotilla" "$context/start" "$context/probe"
-chmod 644 "$context/LICENSE" "$context"/lib/*.jar "$context"/lib/backup/*.jar
 
 # The modules that Flotilla uses, and those for diagnosis (jcmd, JFR).
 readonly modules=java.se,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported,jdk.zipfs

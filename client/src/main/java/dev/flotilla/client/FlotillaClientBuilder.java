@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
 public final class FlotillaClientBuilder {
   static final Duration MAX_TIMEOUT = Duration.ofMinutes(10);
 
+  static {
+    OptionalLogging.start();
+  }
+
   private final List<String> addresses;
   private Duration timeout = Duration.ofSeconds(5);
   private Duration connectTimeout = Duration.ofSeconds(10);

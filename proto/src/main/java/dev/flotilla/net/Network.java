@@ -118,7 +118,7 @@ public final class Network implements AutoCloseable {
     if (threads < 1) {
       throw new IllegalArgumentException("event loop threads: " + threads);
     }
-    epoll = Epoll.isAvailable();
+    epoll = hasEpoll();
     IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     loops = new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory("net", true), io);
     channelType = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
@@ -155,6 +155,14 @@ public final class Network implements AutoCloseable {
       dialed.forEach(identity::closeIfInvalid);
     });
     return new Network(this, identity);
+  }
+
+  private static boolean hasEpoll() {
+    try {
+      return Epoll.isAvailable();
+    } catch (NoClassDefFoundError absent) {
+      return false; // the client's jar for applications has no native transport
+    }
   }
 
   private static int defaultMaxConnections() {

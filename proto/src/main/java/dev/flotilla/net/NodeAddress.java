@@ -1,7 +1,9 @@
 package dev.flotilla.net;
 
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.util.Optional;
 
 /**
@@ -38,9 +40,12 @@ public record NodeAddress(String host, int port) {
 
   /** The socket address if the host is an IP literal. */
   Optional<InetSocketAddress> withoutLookup() {
+    if (!NetUtil.isValidIpV4Address(host) && !NetUtil.isValidIpV6Address(host)) {
+      return Optional.empty();
+    }
     try {
-      return Optional.of(new InetSocketAddress(InetAddress.ofLiteral(host), port));
-    } catch (IllegalArgumentException nameNotLiteral) {
+      return Optional.of(new InetSocketAddress(InetAddress.getByName(host), port));
+    } catch (UnknownHostException unknownScope) {
       return Optional.empty();
     }
   }

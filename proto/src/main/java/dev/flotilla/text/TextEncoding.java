@@ -35,10 +35,10 @@ public final class TextEncoding {
     }
     // Without a mark, the zero bytes of the first character show the encoding.
     if (start.matches("fffe0000|(?!00)..000000")) {
-      return new Converted(in, StandardCharsets.UTF_32LE);
+      return new Converted(in, Charset.forName("UTF-32LE"));
     }
     if (start.matches("0000feff|000000(?!00)..")) {
-      return new Converted(in, StandardCharsets.UTF_32BE);
+      return new Converted(in, Charset.forName("UTF-32BE"));
     }
     if (start.matches("(fffe|feff).*")) {
       return new Converted(in, StandardCharsets.UTF_16);

@@ -28,7 +28,10 @@ import org.springframework.core.serializer.support.SerializationDelegate;
  * reports to Micrometer's global registry, which Spring Boot publishes.
  */
 @AutoConfiguration(
-    beforeName = "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration")
+    beforeName = {
+      "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration",
+      "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration"
+    })
 @EnableConfigurationProperties(FlotillaProperties.class)
 public final class FlotillaAutoConfiguration {
   private static final Log LOG = LogFactory.getLog(FlotillaAutoConfiguration.class);

@@ -31,7 +31,7 @@ class DistributionIT {
           "error_prone_annotations",
           "failureaccess",
           "flotilla-backup-0",
-          "flotilla-client",
+          "flotilla-client-core",
           "flotilla-control",
           "flotilla-kv-fsm",
           "flotilla-launcher",
