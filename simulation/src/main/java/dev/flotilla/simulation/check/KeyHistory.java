@@ -52,6 +52,7 @@ public final class KeyHistory {
   final Map<Caller, Effect> effects = new HashMap<>();
   private final SortedMap<ByteString, List<Change>> byKey = new TreeMap<>(RangeOrder.BYTES);
   private final Set<String> puts = new HashSet<>();
+  private final Set<ByteString> counted = new HashSet<>();
   private long count;
 
   /** The number of the newest change. */
@@ -64,8 +65,16 @@ public final class KeyHistory {
     return Collections.unmodifiableSortedMap(byKey);
   }
 
+  /** Whether a counter with the prefix {@link #COUNTED_ONCE} has been added to. */
+  public boolean isCounted(ByteString key) {
+    return counted.contains(key);
+  }
+
   void add(int group, Event event, boolean isPut) {
     ByteString key = event.getKv().getKey();
+    if (key.startsWith(COUNTED_ONCE)) {
+      counted.add(key);
+    }
     if (!key.startsWith(CHECKED)) {
       return;
     }

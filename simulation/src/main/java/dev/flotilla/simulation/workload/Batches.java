@@ -1,10 +1,12 @@
 package dev.flotilla.simulation.workload;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,15 +15,19 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Sends a client's request in a batch with adds to new counters. The request is checked in the
- * history as if it had been alone, and no counter may pass 1.
+ * history as if it had been alone, no counter may pass 1, and each answer must be true.
  */
 final class Batches {
   private static final int MAX_COUNTERS = 5;
 
+  private final World world;
+  private final KeyHistory keys;
   private final SplittableRandom random;
   private int counters;
 
-  Batches(World world) {
+  Batches(World world, KeyHistory keys) {
+    this.world = world;
+    this.keys = keys;
     random = world.randomStream(23_000, 0);
   }
 
@@ -36,6 +42,21 @@ final class Batches {
     }
     int position = random.nextInt(batch.size() + 1);
     batch.add(position, request);
-    return router.executeAll(batch, options).get(position);
+    List<CompletableFuture<KvAnswer>> answers = router.executeAll(batch, options);
+    for (int i = 0; i < batch.size(); i++) {
+      if (i != position && batch.get(i) instanceof KvRequest.Add add) {
+        var _ = answers.get(i).thenAccept(answer -> world.check(() -> check(add, answer)));
+      }
+    }
+    return answers.get(position);
+  }
+
+  private void check(KvRequest.Add add, KvAnswer answer) {
+    ByteString key = ByteString.copyFrom(add.key());
+    if (!answer.outcome().isUnknown()
+        && keys.isCounted(key) != (answer.outcome() == KvAnswer.OutcomeCode.APPLIED)) {
+      throw new Violation(
+          "each write of a batch is told its own outcome", key.toStringUtf8() + " got " + answer);
+    }
   }
 }

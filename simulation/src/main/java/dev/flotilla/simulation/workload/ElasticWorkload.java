@@ -63,7 +63,7 @@ public final class ElasticWorkload extends Workload {
 
   /** Has the clients of the sharded store send each request in a batch. */
   public void sendBatches() {
-    Batches batches = new Batches(world);
+    Batches batches = new Batches(world, kv.keys);
     kv.clients().forEach(client -> client.sendWith(batches::send));
   }
 

@@ -213,6 +213,9 @@ enum Focus {
   /** Answers to clients are lost just before their slots move. */
   REROUTES(new Script(MoveScenarios::lostAnswers)),
 
+  /** The same, for writes in batches. */
+  BATCHES(new Script(seed -> MoveScenarios.lostAnswers(seed).with(Scenario.Service.BATCHES))),
+
   /** Nodes join. */
   GROWTH(new Script(ScriptedRuns::growth)),
 

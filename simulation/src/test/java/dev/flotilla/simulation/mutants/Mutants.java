@@ -19,6 +19,7 @@ final class Mutants {
             AnswerMutants.all(),
             MembershipMutants.all(),
             MoveMutants.all(),
+            BatchMutants.all(),
             PlannerMutants.all(),
             BackupMutants.all())
         .flatMap(List::stream)
