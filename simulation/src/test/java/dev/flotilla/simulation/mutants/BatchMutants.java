@@ -14,7 +14,10 @@ final class BatchMutants {
                 "? once(command, slot, () -> applyAll(batch))",
                 "? BatchResult.toProto(applyAll(batch))"),
         of("batch-away-from-its-session", "a group carries out a batch without having its session")
-            .edit("CommandExecutor", "if (!state.serves(batch.getSessionSlot())) {", "if (slot < 0) {"),
+            .edit(
+                "CommandExecutor",
+                "if (!state.serves(batch.getSessionSlot())) {",
+                "if (slot < 0) {"),
         of("skipped-write-taken-for-done", "a write that its batch has skipped is acknowledged")
             .edit(
                 "BatchCall",
