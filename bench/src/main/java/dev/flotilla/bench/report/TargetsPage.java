@@ -33,7 +33,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
               List.of(Experiment.GROUP_WRITES)),
           new Question(
               "The native stream",
-              "Commit `1f050935` is an early version with far fewer features. Its servers and today's get their load from the same client, over one shared connection.",
+              "Commit `1f050935` is an early version with far fewer features. Each version gets its load from its own `flotilla bench run`, over one shared connection. That client is started for each turn, and has four seconds to warm up.",
               List.of(Experiment.STREAM_WRITES, Experiment.STREAM_READS)),
           new Question(
               "HTTP",

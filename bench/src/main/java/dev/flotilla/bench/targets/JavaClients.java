@@ -17,14 +17,18 @@ import tools.jackson.databind.json.JsonMapper;
 record JavaClients(Testbed testbed, Scale scale) {
   private static final String RHEAKV_DRIVERS = "dev.flotilla.bench.compare.rheakv.RheaKvDrivers";
 
-  /** Enough for the connections to open. */
+  // Each turn opens its connections anew, which must not fall into the measured time.
   private static final double LEAD_IN_SECONDS = 0.3;
+  private static final double SEPARATE_LEAD_IN_SECONDS = 1.5;
 
   /** A closed loop. */
   Reading.Generator load(Kind kind, String clientType, Mix work)
       throws IOException, InterruptedException {
     return load(
-        kind, new Trial.Cell(clientType, work, Scale.CLIENTS), Pace.CLOSED, LEAD_IN_SECONDS);
+        kind,
+        new Trial.Cell(clientType, work, Scale.CLIENTS),
+        Pace.CLOSED,
+        clientType.endsWith("separate") ? SEPARATE_LEAD_IN_SECONDS : LEAD_IN_SECONDS);
   }
 
   /** The first turn on a system writes all keys. */

@@ -22,7 +22,7 @@ record StartParts(Testbed testbed, Turns turns, Scale scale) {
   void failover() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
     List<Sample> samples = new ArrayList<>();
-    int kills = 2 * scale.rounds() - 1;
+    int kills = scale.rounds() + 2;
     for (int kill = 1; kill <= kills; kill++) {
       awaitWrite(cluster);
       JsonNode leader = leader(cluster);

@@ -52,15 +52,22 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
   }
 
   void stream() throws IOException, InterruptedException {
+    Deployment today = testbed.get(Kind.FLOTILLA);
+    Deployment earlier = testbed.get(Kind.BASELINE);
+    OwnBench ours = new OwnBench(testbed.environment, "--protocol", today, scale);
+    OwnBench theirs = new OwnBench(testbed.sources(Kind.BASELINE), "--door", earlier, scale);
     for (Mix work : List.of(Mix.SET, Mix.GET)) {
-      warmUpFlotilla(work);
-      warmUp(Kind.BASELINE, STREAM, work, work == Mix.SET ? 55 : 10);
+      int seconds = work == Mix.SET ? 45 : 6;
+      boolean isWarm = today.done.contains(EtcdParts.HTTP_WRITES);
+      turns.warmUp(
+          today, "flotilla bench " + work.label(), isWarm ? 2 : seconds, ours.warmUp(work));
+      turns.warmUp(earlier, "flotilla bench " + work.label(), seconds, theirs.warmUp(work));
       turns.measure(
           work == Mix.SET ? Experiment.STREAM_WRITES : Experiment.STREAM_READS,
-          4,
+          3,
           List.of(
-              entrant(Subject.FLOTILLA, Kind.FLOTILLA, STREAM, work),
-              entrant(Subject.BASELINE, Kind.BASELINE, STREAM, work)));
+              new Entrant(Subject.FLOTILLA, today, ours.turn(work)),
+              new Entrant(Subject.BASELINE, earlier, theirs.turn(work))));
     }
   }
 

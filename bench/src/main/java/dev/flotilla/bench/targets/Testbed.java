@@ -79,6 +79,13 @@ final class Testbed implements AutoCloseable {
     return new FlotillaStarter(kind.portOffset, List.of(options), variables());
   }
 
+  /** The checkout that a system runs from. */
+  BenchEnvironment sources(Kind kind) {
+    return kind == Kind.BASELINE
+        ? new BenchEnvironment(baseline, environment.basePort())
+        : environment;
+  }
+
   /** For Flotilla's servers. */
   Map<String, String> variables() {
     return Map.of("FLOTILLA_MEMORY", memory);
@@ -89,12 +96,8 @@ final class Testbed implements AutoCloseable {
     Processes processes =
         new Processes(Files.createTempDirectory(work, RunLog.label(kind)), work.resolve("pids"));
     started.add(processes);
-    BenchEnvironment sources =
-        kind == Kind.BASELINE
-            ? new BenchEnvironment(baseline, environment.basePort())
-            : environment;
     try {
-      Deployment deployment = new Deployment(processes, starter.start(sources, processes));
+      Deployment deployment = new Deployment(processes, starter.start(sources(kind), processes));
       running.put(kind, deployment);
       return deployment;
     } catch (IOException | RuntimeException e) {

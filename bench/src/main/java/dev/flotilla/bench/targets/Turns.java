@@ -104,7 +104,7 @@ final class Turns {
             reading.failures(),
             rounded(used.cpuNanos() / 1e3 / operations),
             rounded(used.writtenBytes() / operations),
-            rounded(idleCores));
+            rounded(Math.max(0, idleCores)));
     log.print(
         "%-15s %d  %-13s %,8.0f/s in %5.2f s  p99 %6.1f ms  %,5.0f µs  %,6.0f bytes  others %2.0f %%%s",
         RunLog.label(experiment),
@@ -115,7 +115,7 @@ final class Turns {
         sample.p99Millis(),
         sample.cpuMicros(),
         sample.writtenBytes(),
-        100 * idleCores,
+        100 * sample.idleCores(),
         sample.failures() == 0 ? "" : "  " + sample.failures() + " FAILED");
     return sample;
   }

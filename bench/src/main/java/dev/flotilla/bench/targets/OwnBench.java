@@ -1,0 +1,62 @@
+package dev.flotilla.bench.targets;
+
+import dev.flotilla.bench.compare.server.BenchEnvironment;
+import dev.flotilla.bench.load.Mix;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Load over the native stream from a checkout's own {@code flotilla bench run}, because today's
+ * client cannot talk to the earlier commit's nodes.
+ *
+ * @param protocolOption the name that the checkout has for it
+ */
+record OwnBench(BenchEnvironment sources, String protocolOption, Deployment cluster, Scale scale) {
+  /** Each turn has a new JVM, which has to compile the client first. */
+  private static final int LEAD_IN_SECONDS = 4;
+
+  /** Writes all keys first. */
+  Reading.Generator warmUp(Mix work) {
+    return seconds -> run(work, "--load", 0, seconds);
+  }
+
+  Reading.Generator turn(Mix work) {
+    return seconds -> run(work, "--no-load", scale.seconds(LEAD_IN_SECONDS), seconds);
+  }
+
+  private Reading run(Mix work, String load, int leadInSeconds, int seconds)
+      throws IOException, InterruptedException {
+    List<String> command =
+        sources.flotilla(
+            "bench",
+            "run",
+            protocolOption + "=stream",
+            "--data-dir=" + cluster.data(),
+            "--workload=" + work.label(),
+            load,
+            "--clients=" + Scale.CLIENTS,
+            "--threads=1",
+            "--keys=" + scale.count(Scale.KEYS),
+            "--value-bytes=" + Scale.VALUE_BYTES,
+            "--warmup=" + leadInSeconds,
+            "--seconds=" + seconds,
+            "--output=json");
+    String output =
+        cluster.processes.run("bench", command, Map.of(), Duration.ofSeconds(seconds + 120L));
+    JsonNode row =
+        JsonMapper.shared()
+            .readTree(output.lines().filter(line -> line.startsWith("{")).findFirst().orElse("{}"))
+            .requiredAt("/rows/0");
+    return new Reading(
+        row.required("operationsPerSecond").asDouble(),
+        row.required("measuredSeconds").asDouble(),
+        leadInSeconds,
+        row.requiredAt("/latencyMicros/p50").asDouble() / 1e3,
+        row.requiredAt("/latencyMicros/p99").asDouble() / 1e3,
+        row.required("failed").asLong());
+  }
+}
