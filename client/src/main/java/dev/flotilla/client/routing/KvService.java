@@ -1,6 +1,7 @@
 package dev.flotilla.client.routing;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.proto.level.Levels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,11 @@ public interface KvService {
       answers.add(execute(request, options.numbered(answers.size())));
     }
     return answers;
+  }
+
+  /** Whether {@link #executeAll} may put several writes with these options into one command. */
+  default boolean combinesWrites(CallOptions options) {
+    return options.identity() == null && layout().level() >= Levels.V0_3;
   }
 
   /** The newest known layout. Sends no requests. */

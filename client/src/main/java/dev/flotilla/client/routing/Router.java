@@ -4,7 +4,6 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.proto.client.v1.Members;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Tick;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -80,7 +79,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   @Override
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions call) {
-    return call.identity() == null && layout().level() >= Levels.V0_3
+    return combinesWrites(call)
         ? new BatchCall(this, timeoutNanos(call)).start(requests)
         : KvService.super.executeAll(requests, call);
   }

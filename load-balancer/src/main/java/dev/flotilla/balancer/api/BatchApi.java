@@ -29,8 +29,8 @@ import java.util.concurrent.CompletableFuture;
  * started are skipped.
  */
 final class BatchApi {
-  /** Limit of running operations when the next one's answer may hold a value. */
-  private static final int MAX_VALUES = 128;
+  /** Limit of running operations when the next one needs a request of its own. */
+  private static final int MAX_RUNNING = 128;
 
   /** Initial limit of concurrent reads, before value sizes are known. */
   private static final int FIRST_READS = 16;
@@ -81,7 +81,7 @@ final class BatchApi {
         Running next = running.remove();
         try {
           KvAnswer answer = KvCalls.await(next.answer());
-          maxReads = isLarge(answer) ? 1 : Math.min(MAX_VALUES, 2 * maxReads);
+          maxReads = isLarge(answer) ? 1 : Math.min(MAX_RUNNING, 2 * maxReads);
           result(
               json.raw(written == 0 ? "" : ","),
               next.operation(),
@@ -98,19 +98,20 @@ final class BatchApi {
   }
 
   /** Starts as many of the waiting operations as the limits allow; one at least if none runs. */
-  private static void start(
+  private void start(
       Permit batch,
       List<KvRequest> waiting,
       CallOptions options,
       int started,
       int maxReads,
       Queue<Running> running) {
+    boolean combines = calls.service.combinesWrites(options);
     List<Permit> permits = new ArrayList<>();
     for (KvRequest operation : waiting) {
       int count = running.size() + permits.size();
       boolean fits =
-          operation.combinable()
-              || count < (operation instanceof KvRequest.Get ? maxReads : MAX_VALUES);
+          (combines && operation.combinable())
+              || count < (operation instanceof KvRequest.Get ? maxReads : MAX_RUNNING);
       Permit permit =
           count == 0 ? batch.sequentialChild() : fits ? batch.tryConcurrentChild() : null;
       if (permit == null) {

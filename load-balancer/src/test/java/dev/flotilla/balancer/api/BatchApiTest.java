@@ -7,6 +7,7 @@ import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.level.Levels;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
@@ -120,6 +121,31 @@ final class BatchApiTest {
     assertThat(answer.body())
         .contains("\"status\":504,\"outcome\":\"unknown\"")
         .contains("\"code\":\"TIMEOUT\",\"retryable\":true");
+  }
+
+  /** Each is a request of its own there, and a group takes only so many from all callers. */
+  @Test
+  void writesThatCannotShareCommandsStartFewAtATime() {
+    batch(operations(300));
+    assertThat(KV.startedTogether).as("below level 4").containsExactly(128, 128, 44);
+
+    KV.reset();
+    KV.level = Levels.V0_3;
+    batch(operations(300));
+    assertThat(KV.startedTogether).containsExactly(300);
+
+    KV.startedTogether.clear();
+    API.call(
+        "POST",
+        "/v1/kv:batch",
+        operations(300),
+        "Content-Type",
+        "application/json",
+        "X-Client-Id",
+        "loader",
+        "X-Request-Seq",
+        "1");
+    assertThat(KV.startedTogether).as("with the caller's numbers").containsExactly(128, 128, 44);
   }
 
   @Test

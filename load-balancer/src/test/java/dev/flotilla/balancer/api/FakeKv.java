@@ -15,6 +15,7 @@ import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -46,6 +47,7 @@ final class FakeKv implements KvService {
 
   final List<CallOptions.CallerIdentity> identities = new ArrayList<>();
   final List<Integer> startedTogether = new ArrayList<>();
+  volatile int level = Levels.V0_1;
   List<KvRequest> seen = new ArrayList<>();
 
   FakeKv(int groupCount) {
@@ -97,6 +99,7 @@ final class FakeKv implements KvService {
     held = null;
     seen.clear();
     startedTogether.clear();
+    level = Levels.V0_1;
     identities.clear();
     lastOptions = CallOptions.DEFAULT;
   }
@@ -268,6 +271,6 @@ final class FakeKv implements KvService {
 
   @Override
   public Layout layout() {
-    return new Layout("test", slots, groups());
+    return new Layout("test", slots, groups(), level, false);
   }
 }
