@@ -42,6 +42,10 @@ public final class ActiveReplicas {
     addAll();
   }
 
+  boolean areMany() {
+    return all.length >= MIN_REPLICAS;
+  }
+
   void add(Replica replica) {
     if (replica.position != Replica.NO_POSITION) {
       active.set(replica.position);
@@ -54,7 +58,7 @@ public final class ActiveReplicas {
 
   /** Adds the replicas whose deadline has come. */
   public void addDue(long nowNanos) {
-    if (all.length < MIN_REPLICAS || nowNanos - visitedAllNanos >= VISIT_ALL_NANOS) {
+    if (!areMany() || nowNanos - visitedAllNanos >= VISIT_ALL_NANOS) {
       visitedAllNanos = nowNanos;
       addAll();
       return;

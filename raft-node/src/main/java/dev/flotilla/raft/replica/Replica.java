@@ -82,6 +82,9 @@ public final class Replica implements Effects {
   /** Term and vote written in this pass and not yet reported as durable. */
   private @Nullable HardState writtenHardState;
 
+  /** Its latest turn from the {@link ElectionPacer}, before which no election timeout expires. */
+  private long electionTurnNanos = Long.MIN_VALUE;
+
   private long wakeProposalId;
 
   /** The last membership change passed to the core, and why it was refused. */
@@ -208,12 +211,23 @@ public final class Replica implements Effects {
 
   /** Steps the core when a timer is due, and expires requests. */
   public void tick() {
-    if (failure == null && context.nowNanos >= core.nextDeadlineNanos()) {
+    if (failure == null && context.nowNanos >= core.nextDeadlineNanos() && hasTurn()) {
       step(new Input.Tick());
     }
     requests.expire();
     cuts.tick();
     transfers.startIfDiskFull();
+  }
+
+  /** Whether the core may learn of its timeout now. A turn is for the timeouts before it. */
+  private boolean hasTurn() {
+    if (role == Role.LEADER || !context.active.areMany()) {
+      return true;
+    }
+    if (electionTurnNanos < core.nextDeadlineNanos()) {
+      electionTurnNanos = context.elections.takeTurn(context.nowNanos);
+    }
+    return context.nowNanos >= electionTurnNanos;
   }
 
   /**
@@ -471,7 +485,9 @@ public final class Replica implements Effects {
   public void persistHardState() {
     if (writtenHardState != null) {
       try {
+        long startedNanos = context.clock.nanoTime();
         folder.saveHardState(writtenHardState);
+        context.elections.voteStored(context.clock.nanoTime() - startedNanos);
       } catch (IOException e) {
         throw new StorageFailure("writing term and vote of " + name, e);
       }
@@ -524,7 +540,10 @@ public final class Replica implements Effects {
     if (failure != null) {
       return Long.MAX_VALUE;
     }
-    long deadline = Math.min(core.nextDeadlineNanos(), requests.nextDeadlineNanos());
+    long timeout =
+        Math.max(
+            core.nextDeadlineNanos(), role == Role.LEADER ? Long.MIN_VALUE : electionTurnNanos);
+    long deadline = Math.min(timeout, requests.nextDeadlineNanos());
     deadline = Math.min(deadline, cuts.nextDeadlineNanos());
     if (mayProposeWake()) {
       deadline = Math.min(deadline, wake.nextDeadlineNanos(context.nowNanos, leaderClock.millis()));

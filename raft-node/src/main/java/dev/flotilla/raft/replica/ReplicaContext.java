@@ -25,6 +25,7 @@ public final class ReplicaContext {
   public final NodeEvents events;
   final WallClocks wallClocks;
   public final ActiveReplicas active = new ActiveReplicas();
+  final ElectionPacer elections = new ElectionPacer();
   public final LogRetention retention = new LogRetention();
   public final ReplyOutbox replies = new ReplyOutbox();
 

@@ -53,6 +53,36 @@ final class ManyGroupsTest {
     }
   }
 
+  private static long leaders(RuntimeCluster cluster) {
+    return cluster.nodes.values().stream()
+        .filter(RuntimeCluster.Node::isUp)
+        .flatMap(node -> cluster.status(node.id).getReplicasList().stream())
+        .filter(replica -> replica.getRole() == Role.ROLE_LEADER)
+        .count();
+  }
+
+  private static void awaitLeaders(RuntimeCluster cluster, int groups, int withinMillis) {
+    long deadlineNanos = cluster.clock.nanoTime() + withinMillis * 1_000_000L;
+    while (cluster.clock.nanoTime() < deadlineNanos && leaders(cluster) != groups) {
+      cluster.run(100);
+    }
+    assertThat(leaders(cluster)).as("leaders after %s ms", withinMillis).isEqualTo(groups);
+  }
+
+  /** The votes of all groups together take longer to store than an election may take. */
+  @Test
+  void allGroupsFindLeadersOnADiskWithSlowSyncs() throws IOException {
+    try (RuntimeCluster cluster = new RuntimeCluster(7, 3, 128)) {
+      cluster.syncNanos = 8_000_000;
+      cluster.raft = RaftOptions.DEFAULT.withQuiesce(true);
+      cluster.startAll();
+      awaitLeaders(cluster, 128, 12_000);
+      cluster.run(500);
+      cluster.kill(1);
+      awaitLeaders(cluster, 128, 5_000);
+    }
+  }
+
   /** Twelve groups on three nodes, idle for ten seconds. */
   private static RuntimeCluster quiescent(long seed) throws IOException {
     RuntimeCluster cluster = new RuntimeCluster(seed, 3, GROUPS);

@@ -14,6 +14,8 @@ import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.env.Clock;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.ManualClock;
 import dev.flotilla.raft.env.SeededStreams;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -22,6 +24,9 @@ import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,6 +71,9 @@ final class RuntimeCluster implements AutoCloseable {
     /** How far this node's wall clock is ahead of the others. */
     long wallAheadMillis;
 
+    /** While its loop waits for the disk, its time is ahead of the cluster's. */
+    private long busyUntilNanos = Long.MIN_VALUE;
+
     Node(int id, Membership founders) {
       this.id = id;
       this.founders = founders;
@@ -96,10 +104,16 @@ final class RuntimeCluster implements AutoCloseable {
   RaftOptions raft = RaftOptions.DEFAULT;
   boolean genesis;
 
+  /** How long each fsync of a loop takes, for nodes that start from now on. */
+  long syncNanos;
+
+  /** The node whose loop is in a pass. */
+  private @Nullable Node passing;
+
   RuntimeCluster(long seed, int size, int groupCount) {
     this.seed = seed;
     this.random = new SplittableRandom(seed);
-    this.network = new MemoryNetwork(clock, random.split());
+    this.network = new MemoryNetwork(clockOf(null), random.split());
     this.groups = IntStream.rangeClosed(1, groupCount).boxed().toList();
     Membership founders =
         Membership.ofVoters(IntStream.rangeClosed(1, size).boxed().collect(Collectors.toSet()));
@@ -142,18 +156,39 @@ final class RuntimeCluster implements AutoCloseable {
     return this;
   }
 
-  private Clock wallClockOf(Node node) {
+  private long nanoTime() {
+    return Math.max(clock.nanoTime(), passing == null ? Long.MIN_VALUE : passing.busyUntilNanos);
+  }
+
+  private Clock clockOf(@Nullable Node node) {
     return new Clock() {
       @Override
       public long nanoTime() {
-        return clock.nanoTime();
+        return RuntimeCluster.this.nanoTime();
       }
 
       @Override
       public long wallMillis() {
-        return clock.wallMillis() + node.wallAheadMillis;
+        return clock.wallMillis() + (node == null ? 0 : node.wallAheadMillis);
       }
     };
+  }
+
+  /** A disk, or a file of it, whose fsync takes {@link #syncNanos}. */
+  private <T> T slow(Class<T> type, T real) {
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          if (method.getName().equals("sync") && passing != null) {
+            passing.busyUntilNanos = nanoTime() + syncNanos;
+          }
+          try {
+            Object result = method.invoke(real, arguments);
+            return result instanceof DiskFile file ? slow(DiskFile.class, file) : result;
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   // ---------------------------------------------------------------- lives
@@ -189,8 +224,8 @@ final class RuntimeCluster implements AutoCloseable {
             limits);
     NodeEnvironment env =
         new NodeEnvironment(
-            wallClockOf(node),
-            node.disk,
+            clockOf(node),
+            syncNanos == 0 ? node.disk : slow(Disk.class, node.disk),
             network.port(id),
             new SeededStreams(seed * 1_000_003 + id * 1_009L + node.lives));
     node.assembly =
@@ -240,8 +275,10 @@ final class RuntimeCluster implements AutoCloseable {
     clock.advanceNanos(500_000);
     network.deliver();
     for (Node node : nodes.values()) {
-      if (node.assembly != null && !node.paused) {
+      if (node.assembly != null && !node.paused && node.busyUntilNanos <= clock.nanoTime()) {
+        passing = node;
         node.assembly.loop().pass();
+        passing = null;
         if (!node.applierPaused) {
           apply(node.assembly);
         }
@@ -294,6 +331,9 @@ final class RuntimeCluster implements AutoCloseable {
   /** Without state hashes, and without disturbing the applier. */
   NodeStatus status(int id) {
     CompletableFuture<NodeStatus> answer = nodes.get(id).assembly().status(false);
+    if (syncNanos > 0) {
+      return await(answer); // the loop may be waiting for its disk
+    }
     nodes.get(id).assembly().loop().pass();
     return answer.join();
   }
