@@ -148,7 +148,7 @@ class BatchTest {
   @Test
   void whatDoesNotBelongInABatchIsSkipped() {
     replica.apply(put("a", "1"));
-    Command[] strangers = {
+    Command[] invalid = {
       take("a"),
       touch("a", 1, Commands.ALWAYS, true),
       put("", "1"),
@@ -160,8 +160,8 @@ class BatchTest {
       Command.getDefaultInstance()
     };
 
-    assertThat(replica.apply(from(CLIENT, 1, batch(0, strangers))).getResultsList())
-        .hasSameSizeAs(strangers)
+    assertThat(replica.apply(from(CLIENT, 1, batch(0, invalid))).getResultsList())
+        .hasSameSizeAs(invalid)
         .allMatch(result -> result.getStatus() == Status.STATUS_SKIPPED);
     replica.tickAfter(10);
     assertThat(replica.value("a")).isEqualTo("1");

@@ -37,10 +37,10 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class Balancers implements AutoCloseable {
-  private static final long MIN_PATIENCE_NANOS = 1_000_000_000L;
+  private static final long MIN_HEADER_TIMEOUT_NANOS = 1_000_000_000L;
 
   /** Leaves time to renew the lease of a lock at another balancer. */
-  private static final long MAX_PATIENCE_NANOS = 3_000_000_000L;
+  private static final long MAX_HEADER_TIMEOUT_NANOS = 3_000_000_000L;
 
   /** The time to upload a byte at 250 kB a second. */
   private static final long NANOS_PER_BYTE = 4_000;
@@ -141,7 +141,7 @@ public final class Balancers implements AutoCloseable {
     }
     HttpRequest.Builder request =
         HttpRequest.newBuilder(addresses.get(balancer).resolve(CallFormat.PATH))
-            .timeout(patience(leftNanos).plusNanos(NANOS_PER_BYTE * body.size()))
+            .timeout(headerTimeout(leftNanos).plusNanos(NANOS_PER_BYTE * body.size()))
             .header("Content-Type", CallFormat.CONTENT_TYPE)
             .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteString().toByteArray()));
     if (token != null) {
@@ -160,11 +160,11 @@ public final class Balancers implements AutoCloseable {
   }
 
   /** A balancer sends its headers at once. One that is silent must leave time for the next. */
-  private Duration patience(long leftNanos) {
+  private Duration headerTimeout(long leftNanos) {
     return Duration.ofNanos(
         addresses.size() == 1
-            ? Math.max(MIN_PATIENCE_NANOS, leftNanos)
-            : Math.clamp(leftNanos / 3, MIN_PATIENCE_NANOS, MAX_PATIENCE_NANOS));
+            ? Math.max(MIN_HEADER_TIMEOUT_NANOS, leftNanos)
+            : Math.clamp(leftNanos / 3, MIN_HEADER_TIMEOUT_NANOS, MAX_HEADER_TIMEOUT_NANOS));
   }
 
   private static String nextToken(Supplier<String> supplier) throws ExchangeException {

@@ -31,8 +31,8 @@ final class ShellCompleter implements Completer {
 
   @Override
   public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {
-    String begun = line.word().substring(0, line.wordCursor());
-    for (String word : candidates(line.words().subList(0, line.wordIndex()), begun)) {
+    String partialWord = line.word().substring(0, line.wordCursor());
+    for (String word : candidates(line.words().subList(0, line.wordIndex()), partialWord)) {
       candidates.add(new Candidate(word));
     }
   }
@@ -40,7 +40,7 @@ final class ShellCompleter implements Completer {
   /**
    * @param before the words before the one that is being typed
    */
-  List<String> candidates(List<String> before, String begun) {
+  List<String> candidates(List<String> before, String partialWord) {
     List<String> words = before.stream().dropWhile(Set.of("flotilla", "help")::contains).toList();
     CommandSpec command = session.tree(words.isEmpty() ? "" : words.getFirst());
     OptionSpec open = null;
@@ -62,7 +62,7 @@ final class ShellCompleter implements Completer {
       if (open.completionCandidates() != null) {
         open.completionCandidates().forEach(found::add);
       }
-    } else if (begun.startsWith("-")) {
+    } else if (partialWord.startsWith("-")) {
       command.options().stream()
           .filter(option -> !option.hidden())
           .flatMap(option -> Stream.of(option.names()))
@@ -73,9 +73,11 @@ final class ShellCompleter implements Completer {
       found.addAll(List.of("help", "exit"));
     } else if (parameters == 0) {
       found.addAll(
-          TAKE_A_KEY.contains(words.getFirst()) ? keys(begun) : command.subcommands().keySet());
+          TAKE_A_KEY.contains(words.getFirst())
+              ? keys(partialWord)
+              : command.subcommands().keySet());
     }
-    return found.stream().filter(word -> word.startsWith(begun)).sorted().toList();
+    return found.stream().filter(word -> word.startsWith(partialWord)).sorted().toList();
   }
 
   /** None if the cluster does not answer soon, or the caller may not list the prefix. */
