@@ -147,7 +147,7 @@ public final class NodeLoop {
       sendKeepAlives();
       syncAndSend();
       sealIfIdle();
-      peerSet.refresh(replicas.values(), active, context.nowNanos);
+      peerSet.refresh(replicas.values(), active, changes.awaitedNodes(), context.nowNanos);
       active.forEach(replica -> {
         replica.submitCommitted();
         replica.compaction.startIfDue();

@@ -12,8 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tells the transport which nodes to connect to: the members of all groups. A removed member stays
- * connected for a while, so that it learns of its removal.
+ * Tells the transport which nodes to connect to: the members of all groups, and the nodes that are
+ * to become members. A removed member stays connected for a while, so that it learns of its
+ * removal.
  */
 final class PeerSet {
   private static final long LINGER_NANOS = 10_000_000_000L;
@@ -27,6 +28,7 @@ final class PeerSet {
 
   private SortedMap<Integer, String> connected = new TreeMap<>();
   private SortedMap<Integer, String> needed = new TreeMap<>();
+  private Set<Integer> awaited = Set.of();
   private boolean first = true;
   private boolean invalid;
 
@@ -41,10 +43,16 @@ final class PeerSet {
     invalid = true;
   }
 
-  /** Updates the transport after membership changes. Called in every pass. */
-  void refresh(Collection<Replica> replicas, ActiveReplicas active, long nowNanos) {
+  /**
+   * Updates the transport after membership changes. Called in every pass.
+   *
+   * @param awaitedNow the nodes that changes wait for. Only those with a known address are dialed
+   */
+  void refresh(
+      Collection<Replica> replicas, ActiveReplicas active, Set<Integer> awaitedNow, long nowNanos) {
     active.forEach(replica -> invalid |= replica.members.takeChanged());
-    boolean stale = first || invalid;
+    boolean stale = first || invalid || !awaitedNow.equals(awaited);
+    awaited = awaitedNow;
     invalid = false;
     if (stale) {
       needed = needed(replicas);
@@ -68,7 +76,7 @@ final class PeerSet {
     }
   }
 
-  /** The other members of all groups. */
+  /** The other members of all groups, and the awaited nodes. */
   Set<Integer> nodes() {
     return needed.keySet();
   }
@@ -84,6 +92,12 @@ final class PeerSet {
       }
       if (!replica.isMember()) {
         addresses.all().forEach(nodes::putIfAbsent);
+      }
+    }
+    for (int node : awaited) {
+      String address = addresses.of(node, "");
+      if (!address.isEmpty()) {
+        nodes.putIfAbsent(node, address);
       }
     }
     nodes.remove(self);

@@ -71,6 +71,9 @@ final class MemberChange {
   /** Whether the core has accepted a step that may still take effect. */
   private boolean stepAccepted;
 
+  /** Whether the node to add was not connected at some time. */
+  private boolean connectionAwaited;
+
   MemberChange(
       ReplicaContext context,
       Replica replica,
@@ -110,6 +113,11 @@ final class MemberChange {
 
   boolean hasEnded() {
     return stage == Stage.ENDED;
+  }
+
+  /** The node that must be connected before the change can start; 0 for none. */
+  int awaitedNode() {
+    return stage == Stage.STARTING && connectionAwaited ? addedNode : 0;
   }
 
   /** Why the request is invalid; null when it is valid. */
@@ -198,10 +206,11 @@ final class MemberChange {
   }
 
   /**
-   * A new node dials the nodes in its cluster file. Until it connects, its address is unverified,
-   * so the group's data must not be sent there.
+   * A new node dials the nodes in its cluster file, and this node dials a configured or registered
+   * one. The address in the request is unverified, so the group's data must not be sent there.
    */
   private void awaitConnection() {
+    connectionAwaited = true;
     if (context.nowNanos - stepDeadlineNanos >= 0) {
       refuse(
           "node "

@@ -5,8 +5,10 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ChangeStage;
 import dev.flotilla.raft.MemberChangeListener;
 import java.util.Iterator;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** One change at a time per group. */
 public final class MembershipChanges {
@@ -68,6 +70,17 @@ public final class MembershipChanges {
         all.remove();
       }
     }
+  }
+
+  /** The nodes whose connection a change waits for. */
+  public Set<Integer> awaitedNodes() {
+    if (running.isEmpty()) {
+      return Set.of();
+    }
+    return running.values().stream()
+        .map(MemberChange::awaitedNode)
+        .filter(node -> node != 0)
+        .collect(Collectors.toSet());
   }
 
   public long nextDeadlineNanos() {

@@ -278,6 +278,24 @@ final class MembershipTest {
     }
   }
 
+  /** A node that shares no group with the leader has no reason to dial it. */
+  @Test
+  void theLeaderDialsARegisteredNodeWhileAChangeWaitsForIt() throws IOException {
+    try (RuntimeCluster cluster = initialisedGroupOfThree()) {
+      int leader = cluster.awaitLeader(GROUP);
+      cluster.network.miss(9);
+      cluster.nodes.get(leader).assembly().setRegisteredAddresses(Map.of(9, "registered:7001"));
+
+      Change change = ask(cluster, leader, add(9));
+
+      cluster.await("the dial", () -> cluster.network.contactsOf(leader).containsKey(9));
+      assertThat(cluster.network.contactsOf(leader)).containsEntry(9, "registered:7001");
+      assertThat(end(cluster, change).getStage()).isEqualTo(ChangeStage.CHANGE_STAGE_NOT_APPLIED);
+      cluster.await(
+          "the dials' end", 20_000, () -> !cluster.network.contactsOf(leader).containsKey(9));
+    }
+  }
+
   /** H49: the leader removed leads until it is committed, then transfers leadership. */
   @Test
   void aLeaderThatIsRemovedTransfersLeadershipAndServesNothingMore() throws IOException {
