@@ -1,6 +1,7 @@
 package dev.flotilla.client.discovery;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.client.connection.BalancerUrls;
 import dev.flotilla.client.connection.TlsFailures;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.net.URI;
@@ -26,8 +27,14 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
 
   @Override
   public CompletableFuture<ClusterLayout> ask(Duration timeout) {
-    HttpRequest request = HttpRequest.newBuilder(balancer.resolve(PATH)).timeout(timeout).build();
-    return http.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray())
+    URI belowPath = BalancerUrls.of(balancer, PATH);
+    URI atRoot = balancer.resolve(PATH);
+    return get(belowPath, timeout)
+        // Clients before 0.3 ignored the path, so a program may give one that nothing serves.
+        .thenCompose(response ->
+            response.statusCode() / 100 == 4 && !belowPath.equals(atRoot)
+                ? get(atRoot, timeout)
+                : CompletableFuture.completedFuture(response))
         .handle((response, failure) -> {
           if (failure != null) {
             throw failed(reason(failure));
@@ -42,6 +49,11 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
             throw failed("its answer cannot be read");
           }
         });
+  }
+
+  private CompletableFuture<HttpResponse<byte[]>> get(URI url, Duration timeout) {
+    HttpRequest request = HttpRequest.newBuilder(url).timeout(timeout).build();
+    return http.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
   }
 
   private static String reason(Throwable failure) {

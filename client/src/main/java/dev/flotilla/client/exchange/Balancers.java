@@ -1,6 +1,7 @@
 package dev.flotilla.client.exchange;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.connection.BalancerUrls;
 import dev.flotilla.client.connection.TlsFailures;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.proto.exchange.v1.Call;
@@ -50,6 +51,7 @@ public final class Balancers implements AutoCloseable {
   private static final Pattern TOKEN = Pattern.compile("\\p{Graph}+");
 
   private final List<URI> addresses;
+  private final List<URI> routes;
   private final @Nullable Supplier<String> token;
   private final HttpClient http;
   private final AtomicInteger current;
@@ -77,6 +79,8 @@ public final class Balancers implements AutoCloseable {
               + " https://host:port instead of "
               + String.join(", ", addresses));
     }
+    this.routes =
+        this.addresses.stream().map(url -> BalancerUrls.of(url, CallFormat.PATH)).toList();
     this.token = token;
     this.current = new AtomicInteger(random.nextInt(this.addresses.size()));
     HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
@@ -140,7 +144,7 @@ public final class Balancers implements AutoCloseable {
       call.writeDelimitedTo(body);
     }
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(addresses.get(balancer).resolve(CallFormat.PATH))
+        HttpRequest.newBuilder(routes.get(balancer))
             .timeout(headerTimeout(leftNanos).plusNanos(NANOS_PER_BYTE * body.size()))
             .header("Content-Type", CallFormat.CONTENT_TYPE)
             .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteString().toByteArray()));

@@ -1,8 +1,10 @@
 package dev.flotilla.client.discovery;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -10,6 +12,7 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BalancerSourceTest {
@@ -28,6 +31,33 @@ class BalancerSourceTest {
       URI url = URI.create("https://127.0.0.1:" + silent.getLocalPort());
       assertThatThrownBy(() -> new BalancerSource(url, http).ask(Duration.ofMillis(200)).join())
           .hasRootCauseMessage(DiscoveryException.NO_ANSWER);
+    }
+  }
+
+  @Test
+  void aProxysPathIsKeptAndOneThatNobodyServesIsIgnored() throws IOException {
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    for (String prefix : List.of("", "/shop")) {
+      byte[] layout = ClusterLayout.newBuilder().setClusterId("at " + prefix).build().toByteArray();
+      server.createContext(
+          prefix + BalancerSource.PATH,
+          exchange -> {
+            exchange.getResponseHeaders().add("Content-Type", BalancerSource.CONTENT_TYPE);
+            exchange.sendResponseHeaders(200, layout.length);
+            exchange.getResponseBody().write(layout);
+            exchange.close();
+          });
+    }
+    server.start();
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      String url = "http://127.0.0.1:" + server.getAddress().getPort();
+      assertThat(List.of("/shop", "/shop/", "/", "/index.html"))
+          .map(path -> new BalancerSource(URI.create(url + path), http))
+          .map(source -> source.ask(Duration.ofSeconds(30)).join().getClusterId())
+          .containsExactly("at /shop", "at /shop", "at ", "at ");
+    } finally {
+      server.stop(0);
     }
   }
 
