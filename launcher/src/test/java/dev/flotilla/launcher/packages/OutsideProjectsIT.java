@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.launcher.client.SmallCluster;
 import dev.flotilla.launcher.commands.CommandRun;
 import java.io.File;
 import java.io.IOException;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -53,15 +54,16 @@ final class OutsideProjectsIT {
       version = entries.filter(Files::isDirectory).findAny().orElseThrow().getFileName().toString();
     }
     cluster = new SmallCluster(Files.createDirectory(temp.resolve("cluster")));
-    Path root = Files.writeString(temp.resolve("root.token"), tokenIn(access("enable")));
-    access("grant shop --read shop/ --write shop/ --token-file " + root);
-    token = tokenIn(access("add-user ann --role shop --token-file " + root));
+    token = addAnn(temp, "--cluster " + cluster.balancer);
+    awaitToken(FlotillaClient.builder(cluster.balancer).token(token));
+  }
+
+  private static void awaitToken(FlotillaClientBuilder asAnn) {
     Awaitility.await("the balancer knows the token")
         .atMost(Workplace.PATIENCE)
         .ignoreExceptions()
         .untilAsserted(() -> {
-          try (FlotillaClient ann =
-              FlotillaClient.builder(cluster.balancer).token(token).connect()) {
+          try (FlotillaClient ann = asAnn.connect()) {
             ann.put("shop/open", "yes");
           }
         });
@@ -75,10 +77,6 @@ final class OutsideProjectsIT {
   /** Word for word, straight to the nodes, on the Java that warns the most. */
   @Test
   void theReadmesProgramNeedsTwoJarsAndPrintsNoWarning(@TempDir Path folder) throws Exception {
-    Path client =
-        REPOSITORY.resolve(
-            "dev/flotilla/flotilla-client/%1$s/flotilla-client-%1$s.jar".formatted(version));
-    Path slf4j = Path.of(Logger.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     Files.writeString(
         folder.resolve("Example.java"), readmesProgram().replace("127.0.0.1:7001", cluster.node));
 
@@ -88,11 +86,49 @@ final class OutsideProjectsIT {
                 THIS_JAVA.resolve("bin/java"),
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
-                client + File.pathSeparator + slf4j,
+                twoJars(),
                 "Example.java");
 
     assertThat(result.out()).isEqualTo("hello\n1\nthe lock is mine\n");
     assertThat(result.err()).isEmpty();
+  }
+
+  /** The jar has its own gRPC and Netty, which find their parts for TLS by name. */
+  @Test
+  void theSameJarsLogInWithATokenAndWithCertificates(@TempDir Path folder) throws Exception {
+    try (SmallCluster secured = SmallCluster.secured(folder, "user/ann", "client/shop")) {
+      Path tls = folder.resolve("tls");
+      String secret =
+          addAnn(folder, "--cluster " + secured.balancer + " --cert " + tls.resolve("admin.crt"));
+      awaitToken(FlotillaClient.builder(secured.balancer).tls(tls.resolve("ca.crt")).token(secret));
+
+      Workplace.Result result =
+          new Workplace(folder, Map.of())
+              .run(
+                  THIS_JAVA.resolve("bin/java"),
+                  "-XX:TieredStopAtLevel=1",
+                  "-cp",
+                  twoJars(),
+                  PROJECT.resolve("WithTls.java"),
+                  tls,
+                  secured.node,
+                  secured.balancer,
+                  secret);
+
+      String refused =
+          "permission denied: the key 'bank/balance' is outside the prefixes that ann may write";
+      assertThat(result.out().lines())
+          .containsExactly("token: " + refused, "user: " + refused, "node: all keys");
+      assertThat(result.err()).isEmpty();
+    }
+  }
+
+  private static String twoJars() throws URISyntaxException {
+    Path client =
+        REPOSITORY.resolve(
+            "dev/flotilla/flotilla-client/%1$s/flotilla-client-%1$s.jar".formatted(version));
+    Path slf4j = Path.of(Logger.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    return client + File.pathSeparator + slf4j;
   }
 
   static List<String> boots() {
@@ -225,11 +261,18 @@ final class OutsideProjectsIT {
         + "}";
   }
 
+  /** Enables access, and returns the token of a user who has the keys below shop/. */
+  private static String addAnn(Path folder, String options) throws IOException {
+    Path root =
+        Files.writeString(folder.resolve("root.token"), tokenIn(access("enable " + options)));
+    String asRoot = options + " --token-file " + root;
+    access("grant shop --read shop/ --write shop/ " + asRoot);
+    return tokenIn(access("add-user ann --role shop " + asRoot));
+  }
+
   private static String access(String arguments) {
-    List<String> words = new ArrayList<>(List.of(("access " + arguments).split(" ", -1)));
-    words.addAll(List.of("--cluster", cluster.balancer));
     CommandRun run = new CommandRun();
-    assertThat(run.run(words.toArray(String[]::new))).as(run::err).isZero();
+    assertThat(run.run(("access " + arguments).split(" ", -1))).as(run::err).isZero();
     return run.out();
   }
 
