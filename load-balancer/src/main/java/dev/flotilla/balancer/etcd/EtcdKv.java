@@ -1,7 +1,9 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.CompactionResponse;
@@ -79,7 +81,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
                 .build());
   }
 
-  private CompletableFuture<TxnResponse> txn(TxnRequest txn, EtcdCall call) {
+  CompletableFuture<TxnResponse> txn(TxnRequest txn, EtcdCall call) {
     boolean writes = anyOperation(txn, one -> one.hasRequestPut() || one.hasRequestDeleteRange());
     return writes ? write(txn, call) : read(txn, call);
   }
@@ -101,17 +103,36 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
         anyOperation(txn, RequestOp::hasRequestRange)
             && !anyOperation(
                 txn, one -> one.hasRequestRange() && !one.getRequestRange().getSerializable());
-    return store
-        .read(
-            new MvccRequest.Read(
-                store.group(),
-                Query.newBuilder().setTxn(txn).build(),
-                serializable ? Consistency.STALE : Consistency.LINEARIZABLE,
-                0,
-                anyOperation(txn, one -> !one.getRequestRange().getRangeEnd().isEmpty())),
-            call)
+    MvccRequest.Read request =
+        new MvccRequest.Read(
+            store.group(),
+            Query.newBuilder().setTxn(txn).build(),
+            serializable ? Consistency.STALE : Consistency.LINEARIZABLE,
+            0,
+            anyOperation(txn, one -> !one.getRequestRange().getRangeEnd().isEmpty()));
+    return readWithMemory(request, call, 0)
         .thenApply(
             answer -> answer.result().getTxn().toBuilder().setHeader(store.header(answer)).build());
+  }
+
+  /**
+   * A large answer is kept if there is memory for it now, and otherwise read again when there is.
+   */
+  private CompletableFuture<MvccAnswer.Read> readWithMemory(
+      MvccRequest.Read request, EtcdCall call, int reservedBytes) {
+    return store
+        .read(request, call)
+        .thenCompose(answer -> {
+          int bytes = answer.result().getSerializedSize();
+          if (bytes <= Math.max(Gate.SMALL_BYTES, reservedBytes)
+              || call.permit().tryReserve(bytes - reservedBytes)) {
+            return CompletableFuture.completedFuture(answer);
+          }
+          // A call that holds memory must not wait for more: two might wait for each other.
+          return reservedBytes == 0
+              ? call.reserve(bytes).thenCompose(_ -> readWithMemory(request, call, bytes))
+              : CompletableFuture.failedFuture(EtcdErrors.tooManyRequests());
+        });
   }
 
   private static boolean anyOperation(TxnRequest txn, Predicate<RequestOp> wanted) {

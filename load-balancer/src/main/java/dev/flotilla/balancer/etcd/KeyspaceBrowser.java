@@ -112,13 +112,19 @@ public final class KeyspaceBrowser {
 
   /** Empty if it has been released meanwhile. */
   private Optional<LockEntry> lock(ByteString name) {
-    List<KeyValue> contenders =
-        await(RangeCall.read(store, call, LockKeys.candidates(name).build())).getKvsList().stream()
-            .filter(kv -> LockKeys.nameOf(kv).filter(name::equals).isPresent())
-            .toList();
-    return contenders.stream()
-        .min(Comparator.comparingLong(KeyValue::getCreateRevision))
-        .map(holder -> new LockEntry(name, holder, contenders.size() - 1));
+    // The page keeps only the holder, so the memory for the other contenders is given back.
+    try (Permit permit = call.permit().sequentialChild()) {
+      EtcdCall step = new EtcdCall(permit, null, true);
+      List<KeyValue> contenders =
+          await(RangeCall.read(store, step, LockKeys.candidates(name).build()))
+              .getKvsList()
+              .stream()
+              .filter(kv -> LockKeys.nameOf(kv).filter(name::equals).isPresent())
+              .toList();
+      return contenders.stream()
+          .min(Comparator.comparingLong(KeyValue::getCreateRevision))
+          .map(holder -> new LockEntry(name, holder, contenders.size() - 1));
+    }
   }
 
   /**

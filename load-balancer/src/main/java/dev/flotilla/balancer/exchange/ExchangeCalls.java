@@ -19,7 +19,7 @@ import dev.flotilla.range.KeyInterval;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** Executes single calls of an exchange. */
 record ExchangeCalls(
@@ -46,12 +46,14 @@ record ExchangeCalls(
 
   /** Runs a read when there is memory for a page of its answer. */
   static CompletableFuture<Answer.Builder> withPage(
-      Permit permit, CallOptions options, Supplier<CompletableFuture<Answer.Builder>> read) {
+      Permit permit,
+      CallDeadline deadline,
+      Function<CallOptions, CompletableFuture<Answer.Builder>> read) {
     return permit
-        .reserve(MergingScan.MAX_PAGE_BYTES, options.timeoutNanos())
+        .reserve(MergingScan.MAX_PAGE_BYTES, deadline.left().timeoutNanos())
         .thenCompose(reserved ->
             reserved
-                ? read.get()
+                ? read.apply(deadline.left())
                 : refuse(FailureCode.OVERLOADED, "there is no memory for a page"));
   }
 
@@ -95,7 +97,10 @@ record ExchangeCalls(
     return switch (request) {
       case KvRequest.Get get -> answer(permit.read(get, options));
       case KvRequest.Scan scan ->
-          withPage(permit, options, () -> answer(permit.list(lists, scan, options)));
+          withPage(
+              permit,
+              CallDeadline.startNow(options),
+              left -> answer(permit.list(lists, scan, left)));
       case KvRequest.Put put
           when put.restoredRevision() > MAX_RESTORED_REVISION
               && !permit.permissions().mayWrite(KeyInterval.ALL) ->

@@ -26,6 +26,7 @@ import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,16 +41,16 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
       KeyspaceCommand call, Permit permit, CallOptions options) {
     int group = keyspace(call.getGroup());
     Command command = allowed(call.getCommand(), ExchangeCalls.user(permit));
-    Supplier<CompletableFuture<Answer.Builder>> execute =
-        () ->
-            OwnLeases.execute(service, group, command, permit, options)
+    Function<CallOptions, CompletableFuture<Answer.Builder>> execute =
+        left ->
+            OwnLeases.execute(service, group, command, permit, left)
                 .thenApply(AnswerFormat::ofKeyspace);
     // As at etcd's port, renewals are not rate-limited: a busy user would lose their locks.
     return unless(
         command.hasRenewLeases() ? null : permit.decide(new MvccRequest.Execute(group, command)),
         mayReturnValue(command.getTxn())
-            ? () -> ExchangeCalls.withPage(permit, options, execute)
-            : execute);
+            ? () -> ExchangeCalls.withPage(permit, CallDeadline.startNow(options), execute)
+            : () -> execute.apply(options));
   }
 
   private static Command allowed(Command sent, String user) {
@@ -125,11 +126,13 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     Query query =
         Query.newBuilder().setRange(sent.getRange()).setPageBytes(large ? 0 : pageBytes).build();
     MvccRequest request = new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, large);
-    Supplier<CompletableFuture<Answer.Builder>> read =
-        () -> answer(service.execute(request, options));
+    Function<CallOptions, CompletableFuture<Answer.Builder>> read =
+        left -> answer(service.execute(request, left));
+    CallDeadline deadline = CallDeadline.startNow(options);
     return unless(
         permit.decide(request),
-        () -> large ? ExchangeCalls.withPage(permit, options, read) : small(permit, options, read));
+        () ->
+            large ? ExchangeCalls.withPage(permit, deadline, read) : small(permit, deadline, read));
   }
 
   /**
@@ -137,13 +140,15 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
    * it now, and otherwise read again when there is.
    */
   private static CompletableFuture<Answer.Builder> small(
-      Permit permit, CallOptions options, Supplier<CompletableFuture<Answer.Builder>> read) {
-    return read.get()
+      Permit permit,
+      CallDeadline deadline,
+      Function<CallOptions, CompletableFuture<Answer.Builder>> read) {
+    return read.apply(deadline.options())
         .thenCompose(answer -> {
           int bytes = answer.getRead().getSerializedSize();
           return bytes <= Gate.SMALL_BYTES || permit.tryReserve(bytes)
               ? CompletableFuture.completedFuture(answer)
-              : ExchangeCalls.withPage(permit, options, read);
+              : ExchangeCalls.withPage(permit, deadline, read);
         });
   }
 
@@ -156,6 +161,7 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
             : KeyInterval.of(events.getKey(), events.getRangeEnd());
     Query query = Query.newBuilder().setEvents(events).build();
     MvccRequest page = new MvccRequest.Read(group, query, Consistency.STALE, minIndex, true);
+    CallDeadline deadline = CallDeadline.startNow(options);
     return unless(
         permit.decideWatch(keys),
         () ->
@@ -167,7 +173,7 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
                   // The right may have ended during the wait.
                   return permit.permissions().mayRead(keys)
                       ? ExchangeCalls.withPage(
-                          permit, options, () -> answer(service.execute(page, options)))
+                          permit, deadline, left -> answer(service.execute(page, left)))
                       : ExchangeCalls.refuse(
                           KvAnswer.FailureCode.FORBIDDEN,
                           "permission denied: the right to read the keys has ended");

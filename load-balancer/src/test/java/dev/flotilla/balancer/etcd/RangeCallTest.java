@@ -10,8 +10,14 @@ import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.proto.mvcc.v1.TxnResponse;
+import dev.flotilla.range.KeyInterval;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -71,6 +77,51 @@ final class RangeCallTest {
     assertThat(gate.memoryBytes()).isGreaterThan(14 * MEGABYTE);
     permit.close();
     assertThat(gate.memoryBytes()).isZero();
+  }
+
+  private CompletableFuture<TxnResponse> readInTransaction(RangeRequest.Builder range) {
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(range));
+    return new EtcdKv(store, null, null, null).txn(txn.build(), new EtcdCall(permit, null, false));
+  }
+
+  @Test
+  void aLargeAnswerOfAReadOnlyTransactionWaitsForMemoryAndHoldsIt() {
+    putMegabytes(2);
+    Permit other = gate.uncounted(permit.caller());
+    assertThat(other.tryReserve(16 * MEGABYTE)).isTrue();
+
+    CompletableFuture<TxnResponse> large = readInTransaction(RangeCall.prefix(PREFIX));
+    assertThat(readInTransaction(RangeCall.prefix(PREFIX).setKeysOnly(true))).isCompleted();
+    assertThat(large).isNotDone();
+    putMegabytes(3);
+    other.close();
+
+    assertThat(large.join().getResponses(0).getResponseRange().getKvsCount()).isEqualTo(3);
+    assertThat(gate.memoryBytes()).isBetween(6L * MEGABYTE, 9L * MEGABYTE);
+    permit.close();
+    assertThat(gate.memoryBytes()).isZero();
+  }
+
+  /** If it kept the memory of each, it would wait for memory that it holds itself. */
+  @Test
+  void aPageOfLocksHoldsTheContendersOfOneLockAtATime() {
+    for (int lease = 1; lease <= 8; lease++) {
+      GrantLease.Builder grant = GrantLease.newBuilder().setId(lease).setTtlSeconds(3_600);
+      store.execute(Command.newBuilder().setGrantLease(grant).build(), CallOptions.DEFAULT).join();
+      for (String name : List.of("ka", "kb", "kc")) {
+        ByteString key = LockKeys.key(ByteString.copyFromUtf8(name.repeat(2_000)), lease);
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(LockKeys.put(key, key, lease));
+        store.execute(txn.build(), CallOptions.DEFAULT).join();
+      }
+    }
+
+    KeyspaceBrowser browser = new KeyspaceBrowser(keyspace, LocalKeyspace.GROUP, permit);
+
+    assertThat(browser.locks(KeyInterval.ofPrefix(PREFIX), 25).items())
+        .extracting(KeyspaceBrowser.LockEntry::waiters)
+        .containsExactly(7, 7, 7);
+    assertThat(gate.memoryBytes()).isEqualTo(2 * MEGABYTE);
   }
 
   @Test

@@ -32,6 +32,7 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -57,9 +58,14 @@ final class ExchangeKeyspacesTest {
           layouts,
           new GateLimits(4_096, MEGABYTE, 800, 1, Duration.ofHours(1)),
           new SimpleMeterRegistry());
+  private final List<Long> timeouts = new ArrayList<>();
   private final ExchangeKeyspaces keyspaces =
       new ExchangeKeyspaces(
-          layouts, (request, _) -> CompletableFuture.completedFuture(answer(request)));
+          layouts,
+          (request, options) -> {
+            timeouts.add(options.timeoutNanos());
+            return CompletableFuture.completedFuture(answer(request));
+          });
   private ByteString value = ByteString.copyFrom(new byte[MEGABYTE]);
 
   private MvccAnswer answer(MvccRequest request) {
@@ -113,6 +119,21 @@ final class ExchangeKeyspacesTest {
     other.close();
 
     assertThat(large.join().getRead().getRange().getResponse().getKvs(0).getValue()).isEqualTo(KEY);
+  }
+
+  @Test
+  void theWaitForMemoryIsPartOfTheTimeout() {
+    Permit other = withAllMemory();
+    List<CompletableFuture<Answer.Builder>> waiting =
+        List.of(get(), execute(RequestOp.newBuilder().setRequestRange(GET)));
+    long startNanos = System.nanoTime();
+    assertThat(waiting).noneMatch(CompletableFuture::isDone);
+    timeouts.clear();
+    long leftNanos = OPTIONS.timeoutNanos() - (System.nanoTime() - startNanos);
+
+    other.close();
+
+    assertThat(timeouts).hasSize(2).allMatch(timeout -> timeout <= leftNanos);
   }
 
   @Test
