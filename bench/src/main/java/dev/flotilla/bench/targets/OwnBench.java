@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -21,7 +22,8 @@ record OwnBench(BenchEnvironment sources, String protocolOption, Deployment clus
 
   /** Writes all keys first. */
   Reading.Generator warmUp(Mix work) {
-    return seconds -> run(work, "--load", 0, seconds);
+    AtomicBoolean loaded = new AtomicBoolean();
+    return seconds -> run(work, loaded.getAndSet(true) ? "--no-load" : "--load", 0, seconds);
   }
 
   Reading.Generator turn(Mix work) {

@@ -76,7 +76,7 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
     warmUpFlotilla(Mix.GET);
     warmUp(Kind.RHEAKV, "batched", Mix.SET, 35);
     warmUp(Kind.RHEAKV, "separate", Mix.SET, 15);
-    warmUp(Kind.RHEAKV, "batched", Mix.GET, 8);
+    warmUp(Kind.RHEAKV, "batched", Mix.GET, 12);
     warmUp(Kind.RHEAKV, "separate", Mix.GET, 5);
     // etcd needs none, but its client in Java does.
     warmUp(Kind.ETCD, EtcdDrivers.SHARED, Mix.SET, 4);
@@ -109,7 +109,7 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
   /** Nodes that have served a balancer are warm, and only the client is not. */
   private void warmUpFlotilla(Mix work) throws IOException, InterruptedException {
     boolean isWarm = testbed.get(Kind.FLOTILLA).done.contains(EtcdParts.HTTP_WRITES);
-    warmUp(Kind.FLOTILLA, STREAM, work, work == Mix.GET ? 6 : isWarm ? 12 : 55);
+    warmUp(Kind.FLOTILLA, STREAM, work, work == Mix.GET || isWarm ? 12 : 55);
   }
 
   private void warmUp(Kind kind, String clientType, Mix work, int seconds)

@@ -37,12 +37,12 @@ import picocli.CommandLine.Spec;
     name = "bench/run",
     description = {
       "Measures the targets for speed and the README's table, stores the results in docs/benchmarks, and writes docs/benchmarks.md and that table.",
-      "It takes about 25 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
+      "It takes 30 to 50 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
     },
     abbreviateSynopsis = true,
     sortOptions = false)
 public final class TargetsMain implements Callable<Integer> {
-  private static final Duration LIMIT_PER_ROUND = Duration.ofMinutes(4);
+  private static final Duration LIMIT_PER_ROUND = Duration.ofMinutes(8);
 
   /** In the order in which they run. The first needs a cluster that holds no keys yet. */
   enum Part {

@@ -7,6 +7,7 @@ import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.report.Subject;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,10 +45,11 @@ final class Turns {
   void warmUp(Deployment deployment, String what, int seconds, Reading.Generator generator)
       throws IOException, InterruptedException {
     if (!deployment.done.contains(what)) {
-      Reading reading = generator.run(scale.seconds(seconds));
+      WarmUp.Result result =
+          WarmUp.of(Path.of("/proc"), deployment.pids()).run(scale.seconds(seconds), generator);
       log.print(
-          "warmed up by %s for %.0f s, %,.0f a second",
-          what, reading.seconds(), reading.perSecond());
+          "warmed up by %s for %.0f s, %,.0f a second, compilers at %.0f %% of a core",
+          what, result.seconds(), result.perSecond(), 100 * result.compilerCores());
       deployment.done.add(what);
     }
   }

@@ -31,7 +31,7 @@ local function random_text(length)
   end
 end
 
--- A value begins with its key's number, which the drivers in Java check when they read it.
+-- In both protocols a value begins with its key's number, which the drivers in Java check when they read it.
 local function form_body(writes, bytes)
   local text = writes and random_text(bytes - 8)
   return function(number)
@@ -47,11 +47,16 @@ local function json_body(writes, bytes)
   for number = 0, 999 do
     three[number], one[number % 10] = base64(string.format("%03d", number)), base64(tostring(number % 10))
   end
-  local text = writes and random_text(4 * math.floor(bytes / 3))
+  local text = writes and random_text(4 * (math.floor(bytes / 3) - 3))
   local rest = bytes % 3 == 0 and "" or base64(string.rep("v", bytes % 3))
   return function(number)
     local key = prefix .. three[math.floor(number / 10000)] .. three[math.floor(number / 10) % 1000] .. one[number % 10]
-    return writes and '{"key":"' .. key .. '","value":"' .. text() .. rest .. '"}' or '{"key":"' .. key .. '"}'
+    if not writes then
+      return '{"key":"' .. key .. '"}'
+    end
+    -- Eight digits and a zero make three whole groups of base64.
+    local tag = three[math.floor(number / 100000)] .. three[math.floor(number / 100) % 1000] .. three[number % 100 * 10]
+    return '{"key":"' .. key .. '","value":"' .. tag .. text() .. rest .. '"}'
   end
 end
 

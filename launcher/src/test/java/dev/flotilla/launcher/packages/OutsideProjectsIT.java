@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * every supported one on both Javas, and {@code -Dflotilla.matrix=4.0.0,4.2.1} the named ones.
  */
 final class OutsideProjectsIT {
-  private static final List<String> BOOTS = List.of("3.5.16", "4.0.8", "4.1.1", "4.2.0");
+  private static final List<String> BOOTS = List.of("3.5.16", "4.0.10", "4.1.3", "4.2.0");
   private static final Path PROJECT = Path.of("src/test/resources/outside").toAbsolutePath();
   private static final Path REPOSITORY = CHECKOUT.resolve("target/repository");
   private static final Path THIS_JAVA = Path.of(System.getProperty("java.home"));
