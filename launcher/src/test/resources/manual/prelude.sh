@@ -8,6 +8,11 @@ flotilla() {
     start_node "$@"
     return
   fi
+  # A second cluster starts with the usual timeouts for elections, which are shorter than the test's.
+  if [[ "$1" == start ]]; then
+    env -u FLOTILLA_TIMINGS_ELECTION_TIMEOUT_MIN -u FLOTILLA_TIMINGS_ELECTION_TIMEOUT_MAX "$ROOT/flotilla" "$@"
+    return
+  fi
   local input code
   input=$(mktemp -p "$WORK")
   cat >"$input"

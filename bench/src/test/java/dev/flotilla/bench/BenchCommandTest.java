@@ -2,8 +2,11 @@ package dev.flotilla.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.ManualCalls;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -32,5 +35,19 @@ class BenchCommandTest {
     assertThat(bench("--help")).isZero();
     assertThat(bench("run", "--help")).isZero();
     assertThat(out.toString()).contains("--value-bytes").contains("--protocol");
+  }
+
+  /** Those in sentences are only parsed, because they need a cluster. */
+  @Test
+  void theManualsCommandsWork() throws IOException {
+    List<List<String>> calls = ManualCalls.of("bench");
+    assertThat(calls).anyMatch(call -> call.contains("--help"));
+    for (List<String> call : calls) {
+      String[] arguments = call.toArray(String[]::new);
+      BenchCommand.commandLine().parseArgs(arguments);
+      if (call.contains("--help")) {
+        assertThat(bench(arguments)).as("%s", call).isZero();
+      }
+    }
   }
 }

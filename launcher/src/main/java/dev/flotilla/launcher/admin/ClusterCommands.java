@@ -47,10 +47,10 @@ public interface ClusterCommands {
         "Exit code 5 when a group takes no writes."
       },
       footer = {
-        "  flotilla status                     of the cluster in ./flotilla-data",
-        "  flotilla status --hash              with each replica's state hash; see flotilla verify",
-        "  flotilla status -c prod.yaml        of a cluster that runs elsewhere",
-        "  flotilla status -c http://host:8080 groups and leaders, as a balancer sees them"
+        "  flotilla status                      of the cluster in ./flotilla-data",
+        "  flotilla status --hash               with each replica's state hash; see flotilla verify",
+        "  flotilla status -c prod.yaml         of a cluster that runs elsewhere",
+        "  flotilla status -c http://host:8080  groups and leaders, as a balancer sees them"
       })
   default int status(
       @Mixin ClusterOptions options,

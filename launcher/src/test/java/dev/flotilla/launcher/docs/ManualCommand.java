@@ -20,6 +20,15 @@ record ManualCommand(String page, String text, String output) {
       Pattern.compile("(?![a-z ]+: |.*\\w\\.$)(\\$ |\\.?/|\\w+=|[a-z.][\\w./-]*( |$))[^─│]*");
   private static final Pattern CALL_IN_TEXT =
       Pattern.compile("(curl|etcdctl|echo) .*(127\\.0\\.0\\.1|\\$\\{?kv).*");
+  private static final Pattern WORD =
+      Pattern.compile("(?![#<>&]|2>)(?:'[^']*'|\"[^\"]*\"|[^\\s'\"|;)])+");
+
+  /** Flotilla at the start, in a pipeline, in a container or as an image, with its arguments. */
+  private static final Pattern CALL =
+      Pattern.compile(
+          "(?:^|\\(|(?:\\||&&| --| admin|…) )(?:\\S*/)?flotilla(?::[\\d.]+)?((?: +%s)+)"
+              .formatted(WORD));
+
   private static final Pattern EXIT_CODE = Pattern.compile("#.*exit code (\\d+)$");
 
   /** The commands in a page's blocks, and the whole calls of a server in its text and tables. */
@@ -72,6 +81,23 @@ record ManualCommand(String page, String text, String output) {
       }
     }
     return commands;
+  }
+
+  /** On one line, and without its comment. */
+  String line() {
+    return text.replace("\\\n", " ").replaceAll("\\s+#.*", "");
+  }
+
+  /** The arguments that flotilla gets from each of its calls in the command. */
+  List<List<String>> calls() {
+    return CALL.matcher(line())
+        .results()
+        .map(call ->
+            WORD.matcher(call.group(1))
+                .results()
+                .map(word -> word.group().replaceAll("'([^']*)'|\"([^\"]*)\"", "$1$2"))
+                .toList())
+        .toList();
   }
 
   /** 0, unless the comment ends with another. */

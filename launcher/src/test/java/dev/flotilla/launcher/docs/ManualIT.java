@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.launcher.SuiteSecurity;
+import dev.flotilla.launcher.cluster.FlotillaProcess;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.testing.FreePorts;
@@ -118,6 +119,9 @@ final class ManualIT {
     for (String pid : Files.readAllLines(work.resolve("pids"))) {
       ProcessHandle.of(Long.parseLong(pid)).ifPresent(started::add);
     }
+    ProcessFile.read(directory.resolve("restored"))
+        .flatMap(file -> FlotillaProcess.find(file.launcherPid(), "up"))
+        .ifPresent(started::add);
     started.forEach(ProcessHandle::destroyForcibly);
     started.forEach(process -> process.onExit().join());
   }
@@ -170,6 +174,9 @@ final class ManualIT {
           ADDRESS
               .matcher(steps.get(i).text().replace("flotilla_...", "$LAST_TOKEN"))
               .replaceAll(port -> addresses.get(port.group(2)).replace(":", port.group(1)));
+      if (text.contains(ManualTest.SECOND_PORT)) {
+        text = text.replace(ManualTest.SECOND_PORT, "--base-port " + FreePorts.base());
+      }
       script.append(
           "{ %s\n} </dev/null >'%2$s.out' 2>&1\nfinished $? '%2$s'\n"
               .formatted(text, results.resolve("" + i)));

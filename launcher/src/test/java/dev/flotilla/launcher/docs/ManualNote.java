@@ -5,15 +5,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A line of manual/commands.txt, which explains its own format. */
-record ManualNote(String page, String prefix, String kind, String argument) {
+public record ManualNote(String page, String prefix, String kind, String argument) {
   static final String FILE = "launcher/src/test/resources/manual/commands.txt";
 
   private static final Pattern LINE =
       Pattern.compile("(.+?) +=> (run by|covered by|same as|not run|before|after):? (.+)");
+
+  private static final Pattern FILE_NAME = Pattern.compile("\\b([A-Z]\\w+|\\w+/pom\\.xml)");
 
   static List<ManualNote> all() throws IOException {
     Path file = MarkdownPage.ROOT.resolve(FILE);
@@ -35,9 +39,35 @@ record ManualNote(String page, String prefix, String kind, String argument) {
 
   /** The commands of a page that {@code ManualIT} runs. */
   static List<ManualCommand> toRun(MarkdownPage page, List<ManualNote> notes) {
-    return ManualCommand.of(page).stream()
-        .filter(command -> notes.stream().noneMatch(note -> note.excuses(command)))
+    return ManualCommand.of(page).stream().filter(command -> of(command, notes).isEmpty()).toList();
+  }
+
+  /** The note that says why {@code ManualIT} does not run a command. */
+  static Optional<ManualNote> of(ManualCommand command, List<ManualNote> notes) {
+    return notes.stream().filter(note -> note.excuses(command)).findFirst();
+  }
+
+  /**
+   * The commands below a heading that are noted as "run by" this test, without their comments.
+   *
+   * @param page from the checkout's root
+   */
+  public static List<String> runBy(Class<?> test, String page, String heading) throws IOException {
+    List<ManualNote> notes = all();
+    MarkdownPage section = MarkdownPage.read(MarkdownPage.ROOT.resolve(page)).section(heading);
+    return ManualCommand.of(section).stream()
+        .filter(command ->
+            of(command, notes)
+                .filter(note -> note.kind.equals("run by"))
+                .filter(note -> note.files().contains(test.getSimpleName()))
+                .isPresent())
+        .map(ManualCommand::line)
         .toList();
+  }
+
+  /** The classes and poms that the note names. */
+  List<String> files() {
+    return FILE_NAME.matcher(argument).results().map(MatchResult::group).toList();
   }
 
   boolean isAbout(ManualCommand command) {
@@ -46,7 +76,7 @@ record ManualNote(String page, String prefix, String kind, String argument) {
   }
 
   /** The prefix {@code flotilla up} is not about {@code flotilla upgrade}. */
-  boolean begins(ManualCommand command) {
+  private boolean begins(ManualCommand command) {
     return Pattern.compile(Pattern.quote(prefix) + "(?!(?<=\\w)\\w)")
         .matcher(command.text())
         .lookingAt();

@@ -1,29 +1,39 @@
 package dev.flotilla.launcher.docs;
 
+import static dev.flotilla.launcher.docs.MarkdownPage.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
 
 /** Each command of the manual is run by {@link ManualIT}, or has a note that says why it is not. */
 final class ManualTest {
+  /** Of the one further cluster that {@link ManualIT} starts, in the folder {@code restored}. */
+  static final String SECOND_PORT = "--base-port 9080";
+
   private static final Pattern PROGRAM =
       Pattern.compile(
           "(?s)((flotilla|curl|etcdctl|echo|printf|export|source) |\\w+=(\\S+$|\\$\\(curl )).*");
 
-  /** These would reach beyond the test's cluster and folder, or never end. */
+  /** These would reach beyond the test's clusters and folder, or never end. */
   private static final Pattern ELSEWHERE =
       Pattern.compile(
           String.join(
@@ -33,31 +43,56 @@ final class ManualTest {
               "-\\S+[ =]\\S+:\\d{2,5}\\b",
               "[ =>](/(?!dev/null)|~|\\.\\./)",
               "\\b(sudo|ssh|docker|systemctl)\\b",
-              "^(?!flotilla cert).* (-c|--cluster|--data-dir) (?!cluster\\.yaml)",
+              "^(?!flotilla cert).* (-c|--cluster|--data-dir) (?!cluster\\.yaml|restored\\b)",
               "\\bcurl (?!.*(LOCAL|\\$\\{?kv))",
               "&$",
-              "flotilla (up|start|stop|demo|balancer|bench|simulate|backup run)\\b",
+              "flotilla (up|demo|balancer|bench|simulate|backup run)\\b",
+              "flotilla start\\b(?!.* --data-dir restored " + SECOND_PORT + ")",
+              "flotilla stop\\b(?! --cluster restored)",
               "flotilla watch(-cluster)?( |$)(?!.*--count)"));
 
-  private static final Set<String> OF_THE_SCRIPT = Set.of("rehearse");
+  private static final Pattern REASON_NOT_TO_RUN =
+      Pattern.compile(
+          "it (is the build itself|needs (Kubernetes|systemd as the machine's init|an image"
+              + " registry))([,;].*)?");
+
+  private static final Pattern OPTION = Pattern.compile("(?<=[ '])--[a-z][a-z0-9-]*");
+
+  /** They say where a cluster is, which each test chooses for itself. */
+  private static final Set<String> PLACES = Set.of("--cluster", "--data-dir", "--base-port");
+
+  /** The start script handles it, and not the parser. */
+  private static final String REHEARSE = "rehearse";
+
+  private static final CommandLine FLOTILLA = CommandTree.of(new CommandRun().terminal);
 
   private final List<MarkdownPage> pages = MarkdownPage.manual();
   private final List<ManualNote> notes = ManualNote.all();
+  private final List<ManualCommand> commands =
+      pages.stream().flatMap(page -> ManualCommand.of(page).stream()).toList();
 
   ManualTest() throws IOException {}
 
   /** Whether a command needs nothing but the cluster of {@code flotilla up} and a folder. */
   static boolean isLocal(ManualCommand command) {
     String text =
-        command
-            .text()
-            .replaceAll("\\s+#.*", "")
-            .replaceAll("(http://)?127\\.0\\.0\\.1[: ](8080|8081|2379|7001)\\b", "LOCAL");
-    return PROGRAM.matcher(text).matches() && !ELSEWHERE.matcher(text.replace('\n', ' ')).find();
+        command.line().replaceAll("(http://)?127\\.0\\.0\\.1[: ](8080|8081|2379|7001)\\b", "LOCAL");
+    return PROGRAM.matcher(text).matches() && !ELSEWHERE.matcher(text).find();
   }
 
   private Stream<ManualCommand> toRun() {
-    return pages.stream().flatMap(page -> ManualNote.toRun(page, notes).stream());
+    return commands.stream().filter(command -> ManualNote.of(command, notes).isEmpty());
+  }
+
+  private List<ManualCommand> noted(String kind) {
+    return commands.stream()
+        .filter(command ->
+            ManualNote.of(command, notes).filter(note -> note.kind().equals(kind)).isPresent())
+        .toList();
+  }
+
+  private ManualNote note(ManualCommand command) {
+    return ManualNote.of(command, notes).orElseThrow();
   }
 
   @Test
@@ -66,83 +101,160 @@ final class ManualTest {
     assertThat(toRun().filter(command -> !isLocal(command)))
         .as("commands that need a line in " + ManualNote.FILE)
         .isEmpty();
-  }
-
-  @Test
-  void eachNoteIsAboutACommandAndNamesWhatExists() throws IOException {
-    List<ManualCommand> all =
-        pages.stream().flatMap(page -> ManualCommand.of(page).stream()).toList();
-    Set<String> files;
-    try (Stream<Path> modules = Files.list(MarkdownPage.ROOT)) {
-      files = modules.flatMap(ManualTest::tests).collect(Collectors.toSet());
-    }
-    assertThat(notes.stream().filter(note -> all.stream().noneMatch(note::isAbout)))
+    assertThat(notes.stream().filter(note -> commands.stream().noneMatch(note::isAbout)))
         .as("notes without a command")
         .isEmpty();
+    assertThat(noted("not run"))
+        .filteredOn(command -> !REASON_NOT_TO_RUN.matcher(note(command).argument()).matches())
+        .as("commands that a test could run")
+        .isEmpty();
+  }
+
+  @Test
+  void aTestThatCoversACommandHasItsNameAndOptions() throws IOException {
+    Map<String, Path> files = testFiles();
     assertThat(notes)
         .filteredOn(note -> note.kind().endsWith(" by"))
-        .allMatch(note -> files.contains(note.argument() + ".java"));
-    assertThat(notes)
-        .filteredOn(note -> note.kind().equals("same as"))
-        .allMatch(note ->
-            toRun().anyMatch(other -> other.page().equals(note.argument()) && note.begins(other)));
-  }
+        .allSatisfy(note -> assertThat(note.files()).isNotEmpty().isSubsetOf(files.keySet()));
 
-  private static Stream<String> tests(Path module) {
-    Path folder = module.resolve("src/test/java");
-    try (Stream<Path> files = Files.isDirectory(folder) ? Files.walk(folder) : Stream.empty()) {
-      return files.map(file -> file.getFileName().toString()).toList().stream();
-    } catch (IOException e) {
-      throw new AssertionError(e);
+    for (ManualCommand command : noted("covered by")) {
+      StringBuilder source = new StringBuilder();
+      for (String file : note(command).files()) {
+        source.append(Files.readString(files.get(file)));
+      }
+      // Arguments in a row become one string, in Java and in a pom.
+      String joined =
+          source
+              .toString()
+              .replaceAll("</?argument>", "\"")
+              .replaceAll("\",?\\s+\"", " ")
+              .concat(note(command).argument().replaceFirst(".*?(without|$)", ""));
+      String covers = "%s is covered by %s".formatted(command, note(command).argument());
+      assertThat(Pattern.compile("[\"/](flotilla )?" + name(command) + "\\b").matcher(joined).find())
+          .as(covers)
+          .isTrue();
+      assertThat(options(command))
+          .as(covers)
+          .allMatch(option -> Pattern.compile(option + "(?![\\w-])").matcher(joined).find());
     }
   }
 
-  /** Also those that are not run: in sentences, with a note, and in the help's examples. */
   @Test
-  void everyCommandAndOptionThatIsNamedExists() {
-    CommandSpec root = CommandTree.of(new CommandRun().terminal).getCommandSpec();
-    List<String> named = new ArrayList<>();
-    for (MarkdownPage page : pages) {
-      named.addAll(ManualCommand.mentions(page));
-      ManualCommand.of(page).forEach(command -> named.add(command.text().replace("\\\n", " ")));
-    }
-    addExamples(root, named);
-    named.removeIf(text -> !text.startsWith("flotilla "));
+  void aCommandThatIsTheSameAsOnAnotherPageIsRunThere() {
+    List<ManualCommand> run = Stream.concat(toRun(), noted("run by").stream()).toList();
+    assertThat(noted("same as"))
+        .allMatch(command ->
+            run.stream()
+                .filter(other -> other.page().equals(note(command).argument()))
+                .filter(other -> name(other).equals(name(command)))
+                .anyMatch(other -> options(other).containsAll(options(command))));
+  }
 
-    assertThat(named).hasSizeGreaterThan(400);
-    assertThat(named.stream().filter(text -> !exists(root, text))).isEmpty();
-    assertThat(List.of("flotilla sett a", "flotilla set --tll 1s a", "flotilla groups ad g4"))
-        .noneMatch(text -> exists(root, text));
+  /** The subcommands of flotilla, as in {@code backup create}, or another program's file name. */
+  private static String name(ManualCommand command) {
+    if (command.calls().isEmpty()) {
+      return command.line().replaceFirst(" .*", "").replaceFirst(".*/", "");
+    }
+    List<String> words = command.calls().getFirst();
+    CommandLine first = FLOTILLA.getSubcommands().get(words.getFirst());
+    boolean hasSecond =
+        words.size() > 1 && (first == null || first.getSubcommands().containsKey(words.get(1)));
+    return String.join(" ", words.subList(0, hasSecond ? 2 : 1));
+  }
+
+  private static List<String> options(ManualCommand command) {
+    return OPTION
+        .matcher(command.line())
+        .results()
+        .map(MatchResult::group)
+        .filter(option -> !PLACES.contains(option))
+        .toList();
+  }
+
+  /** The modules' test classes by name, and their poms by path. */
+  private static Map<String, Path> testFiles() throws IOException {
+    Map<String, Path> found = new HashMap<>();
+    try (Stream<Path> modules = Files.list(ROOT)) {
+      for (Path module : modules.filter(path -> Files.exists(path.resolve("src/test"))).toList()) {
+        found.put(module.getFileName() + "/pom.xml", module.resolve("pom.xml"));
+        try (Stream<Path> files = Files.walk(module.resolve("src/test"))) {
+          files.forEach(
+              file -> found.put(file.getFileName().toString().replace(".java", ""), file));
+        }
+      }
+    }
+    return found;
+  }
+
+  /** Maven cannot run inside its own build, so these run with one that only prints. */
+  @Test
+  void theBuildCommandsNameTestsModulesAndProfilesThatExist(@TempDir Path bin) throws Exception {
+    Files.writeString(bin.resolve("mvn"), "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true);
+    String pom = Files.readString(ROOT.resolve("pom.xml"));
+    List<String> lines =
+        commands.stream().map(ManualCommand::line).filter(line -> line.matches("(mvn|\\.ci/test) .*")).toList();
+    assertThat(lines).hasSizeGreaterThan(5);
+    for (String line : lines) {
+      String printed = line;
+      if (line.startsWith(".ci/test ")) {
+        ProcessBuilder builder = new ProcessBuilder("bash", "-c", line).directory(ROOT.toFile());
+        builder.environment().put("PATH", bin + File.pathSeparator + System.getenv("PATH"));
+        Process script = builder.redirectErrorStream(true).start();
+        printed = script.inputReader().readAllAsString();
+        assertThat(script.waitFor()).as("%s: %s", line, printed).isZero();
+        assertThat(printed).contains("test=" + line.split(" ", -1)[1]);
+      }
+      for (MatchResult named : Pattern.compile(" -(P|pl )(\\S+)").matcher(printed).results().toList()) {
+        String element = named.group(1).equals("P") ? "<id>%s</id>" : "<module>%s</module>";
+        assertThat(named.group(2).replaceFirst("^\\./", "").split(","))
+            .as(line)
+            .allMatch(name -> pom.contains(element.formatted(name)));
+      }
+    }
+  }
+
+  /** The arguments of bench and simulate are parsed by tests in their own modules. */
+  @Test
+  void theParserAcceptsEveryCommandWordForWord() {
+    assertThat(commands.stream().flatMap(command -> command.calls().stream()))
+        .hasSizeGreaterThan(150)
+        .flatMap(ManualTest::errors)
+        .isEmpty();
+    assertThat(List.of("sett a", "set --tll 1s a b", "get a -o xml", "groups ad g4", "get"))
+        .allMatch(wrong -> !errors(List.of(wrong.split(" "))).isEmpty());
+  }
+
+  /** These may leave arguments out, and have a word in capitals for a value. */
+  @Test
+  void theParserAcceptsTheCommandsInSentencesAndInTheHelp() {
+    List<String> named = new ArrayList<>();
+    pages.forEach(page -> named.addAll(ManualCommand.mentions(page)));
+    addExamples(FLOTILLA.getCommandSpec(), named);
+
+    assertThat(named.stream().flatMap(text -> new ManualCommand("", text, "").calls().stream()))
+        .hasSizeGreaterThan(300)
+        .flatMap(ManualTest::errors)
+        .filteredOn(error -> !(error.getCause() instanceof MissingParameterException))
+        .filteredOn(error -> !error.getCause().getMessage().matches(".*'[A-Z]+'.*"))
+        .isEmpty();
   }
 
   private static void addExamples(CommandSpec command, List<String> examples) {
-    for (String line : command.usageMessage().footer()) {
-      examples.add(line.strip().replaceAll("  .*", ""));
-    }
+    String.join("\n", command.usageMessage().footer())
+        .replaceAll("\\\\\n +", "")
+        .lines()
+        .forEach(line -> examples.add(line.strip().replaceAll("  .*", "")));
     command.subcommands().values().forEach(below -> addExamples(below.getCommandSpec(), examples));
   }
 
-  private static boolean exists(CommandSpec root, String text) {
-    CommandSpec command = root;
-    boolean hasOption = false;
-    String[] words = text.replaceAll("'[^']*'", "''").replaceAll(" ([#|>]|-- ).*", "").split(" +");
-    for (String word : List.of(words).subList(1, words.length)) {
-      CommandLine below = command.subcommands().get(word);
-      if (command.parser().unmatchedArgumentsAllowed() || OF_THE_SCRIPT.contains(word)) {
-        return true;
-      } else if (below != null) {
-        command = below.getCommandSpec();
-      } else if (word.matches("--?[a-z].*")) {
-        hasOption = true;
-        if (!command.optionsMap().containsKey(word.replaceFirst("=.*", ""))) {
-          return false;
-        }
-      } else if (!hasOption
-          && word.matches("[a-z-]+")
-          && command.positionalParameters().isEmpty()) {
-        return false;
+  private static List<AssertionError> errors(List<String> words) {
+    try {
+      if (!words.getFirst().equals(REHEARSE)) {
+        FLOTILLA.parseArgs(words.toArray(String[]::new));
       }
+      return List.of();
+    } catch (ParameterException e) {
+      return List.of(new AssertionError(String.join(" ", words) + ": " + e.getMessage(), e));
     }
-    return true;
   }
 }

@@ -71,6 +71,13 @@ public record MarkdownPage(Path file, String text) {
     return file.getFileName().toString();
   }
 
+  /** What stands between a heading and the next one. */
+  MarkdownPage section(String heading) {
+    assertThat(text).contains("# " + heading + "\n");
+    String rest = text.substring(text.indexOf("# " + heading + "\n"));
+    return new MarkdownPage(file, rest.split("(?m)^##+ ", 2)[0]);
+  }
+
   /** As GitHub makes them from headings. */
   public Set<String> anchors() {
     return HEADING

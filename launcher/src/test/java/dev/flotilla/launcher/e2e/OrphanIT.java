@@ -3,7 +3,9 @@ package dev.flotilla.launcher.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.commands.CommandRun;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** When the launcher ends, all processes of its cluster end, including those started later. */
 class OrphanIT {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
   @TempDir private Path directory;
 
   @Test
@@ -34,6 +38,10 @@ class OrphanIT {
       // The next start finds the folder free and replaces the file the killed one left.
       cluster.up();
       assertThat(cluster.file().launcherPid()).isNotEqualTo(file.launcherPid());
+
+      ProcessHandle node = ProcessHandle.of(pid(cluster, "n1")).orElseThrow();
+      inThisJvm(cluster, "chaos", "kill", "n1");
+      Awaitility.await("n1 killed").atMost(PATIENCE).until(() -> !node.isAlive());
     }
   }
 
@@ -56,7 +64,11 @@ class OrphanIT {
     try (TestCluster cluster = startOneNode()) {
       cluster.join("n2", "g1");
       cluster.awaitListed("n2");
-      assertThat(cluster.command("chaos", "pause", "n2").exitCode()).isZero();
+      inThisJvm(cluster, "chaos", "pause", "n2");
+      Awaitility.await("n2 paused").atMost(PATIENCE).until(() -> isPaused(pid(cluster, "n2")));
+      inThisJvm(cluster, "chaos", "resume", "n2");
+      Awaitility.await("n2 resumed").atMost(PATIENCE).until(() -> !isPaused(pid(cluster, "n2")));
+      inThisJvm(cluster, "chaos", "pause", "n2");
       assertThat(cluster.command("chaos", "restart", "n1").exitCode()).isZero();
       assertThat(cluster.interrupt()).isZero();
       assertThat(processes()).isEmpty();
@@ -71,6 +83,21 @@ class OrphanIT {
   private TestCluster startOneNode() throws IOException {
     return TestCluster.start(
         directory.resolve("data"), "--processes", "--groups", "1", "--nodes-per-group", "1");
+  }
+
+  private static void inThisJvm(TestCluster cluster, String... arguments) {
+    List<String> words = new ArrayList<>(List.of(arguments));
+    words.addAll(List.of("--data-dir", cluster.directory().toString()));
+    CommandRun run = new CommandRun();
+    assertThat(run.run(words.toArray(String[]::new))).as(run::err).isZero();
+  }
+
+  private static long pid(TestCluster cluster, String node) {
+    return cluster.file().node(node).orElseThrow().pid();
+  }
+
+  private static boolean isPaused(long pid) throws IOException {
+    return Files.readString(Path.of("/proc/" + pid + "/status")).contains("State:\tT");
   }
 
   /** The processes whose command line names this test's folder. */

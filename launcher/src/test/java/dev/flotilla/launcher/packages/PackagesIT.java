@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.marcnuri.helm.Helm;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.docs.ManualNote;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.testing.FreePorts;
 import java.io.File;
@@ -38,6 +39,8 @@ final class PackagesIT {
   /** A call of the README, and its response on the next line. */
   private static final Pattern CALL = Pattern.compile("(?m)^(curl .*/request)\n(\\{.*)$");
 
+  private static final String DEPLOY = "docs/deploy.md";
+
   @TempDir private static Path temp;
   private static Path packages;
   private static Path unpacked;
@@ -61,8 +64,8 @@ final class PackagesIT {
         "zip, unzip, curl or dpkg-deb is missing");
     tools.run(CHECKOUT.resolve("deploy/packages/build.sh"), "--built", "--output", packages);
     unpacked = Files.createDirectory(temp.resolve("un packed"));
-    tools.run("tar", "-x", "-f", only(packages, "*-linux-*.tar.gz"), "-C", unpacked);
-    unpacked = only(unpacked, "flotilla-*");
+    asRoot(unpacked, unpacked, manual(DEPLOY, "Packages").subList(0, 1));
+    unpacked = only(unpacked, "flotilla-*[0-9]");
     userEnvironment =
         Map.of("JAVA_HOME", java, "PATH", pathWithoutMaven(), "FLOTILLA_START_CACHE", "off");
   }
@@ -71,7 +74,9 @@ final class PackagesIT {
   void theArchiveRunsWithoutTheCheckout(@TempDir Path folder) throws Exception {
     Workplace user = new Workplace(folder, userEnvironment);
     assertThat(user.attempt("sh", "-c", "command -v mvn").exitCode()).isNotZero();
-    upAndTheReadmesCalls(user, unpacked.resolve("flotilla"), "");
+    List<String> steps = manual(DEPLOY, "Packages");
+    assertThat(steps).hasSize(2).last().asString().endsWith(" up");
+    upAndTheReadmesCalls(user, unpacked.resolveSibling(steps.getLast().replace(" up", "")), "");
 
     // Encryption is among the libraries in lib/backup.
     user.run(unpacked.resolve("flotilla"), "backup", "key", "create", "key.json");
@@ -91,12 +96,18 @@ final class PackagesIT {
     assertThat(home.resolve("flotilla")).doesNotExist();
     tools.run("rm", "-r", home);
 
-    assertThat(dpkg(root, "--install", deb).exitCode()).isZero();
-    String[] account =
-        Files.readString(root.resolve("etc/passwd")).lines().toList().getLast().split(":");
-    assertThat(account[0]).isEqualTo("flotilla");
-    assertThat(Files.getAttribute(root.resolve("var/lib/flotilla"), "unix:uid"))
-        .hasToString(account[2]);
+    Files.createSymbolicLink(
+        Files.createDirectory(folder.resolve("target")).resolve("packages"), packages);
+    asRoot(root, folder, manual("README.md", "Install"));
+    List<String> steps = new ArrayList<>(manual(DEPLOY, "systemd"));
+    // The page leaves it to the reader to bring the certificates to a machine.
+    steps.replaceAll(step -> step.startsWith("flotilla cert") ? step + " && cp tls/* ." : step);
+    asRoot(root, folder, steps);
+    assertThat(folder.resolve("tls/admin.key")).exists();
+    assertOwnedByTheUser(root, "var/lib/flotilla");
+    for (String file : List.of("ca.crt", "n1.crt", "n1.key", "balancer.crt", "balancer.key")) {
+      assertOwnedByTheUser(root, "etc/flotilla/tls/" + file);
+    }
     assertThat(root.resolve("usr/lib/systemd/system/flotilla-node@.service"))
         .content()
         .contains("ExecStart=/opt/flotilla/start");
@@ -109,7 +120,6 @@ final class PackagesIT {
         new Workplace(folder, userEnvironment),
         root.resolve("usr/bin/flotilla"),
         "--groups 1 --data-dir system/var/lib/flotilla/local");
-    Files.copy(home.resolve("share/cluster.yaml"), root.resolve("etc/flotilla/cluster.yaml"));
     Files.writeString(root.resolve("etc/flotilla/flotilla.env"), "FLOTILLA_MEMORY=2GiB\n");
     Files.writeString(home.resolve("node.aot"), "the classes of the earlier version");
     String kept = dataAndSettings(root);
@@ -135,6 +145,32 @@ final class PackagesIT {
     assertThat(run.run("cert", "create", "--cluster", file.toString())).as(run::err).isZero();
     assertThat(List.of("ca.crt", "n1.crt", "n1.key", "balancer.crt", "balancer.key", "admin.key"))
         .allSatisfy(name -> assertThat(folder.resolve("tls").resolve(name)).exists());
+  }
+
+  @Test
+  void theArchiveIsInstalledByHandAsTheManualSays(@TempDir Path folder) throws Exception {
+    assumeTrue("root".equals(System.getProperty("user.name")), "only root can make a user");
+    assumeTrue(
+        tools.attempt("sh", "-c", "command -v systemd-sysusers && command -v systemd-tmpfiles").exitCode() == 0,
+        "systemd's tools are missing");
+    Path root = emptySystem(folder);
+    for (String name :
+        List.of(
+            "opt", "usr/local/bin", "usr/lib/sysusers.d", "usr/lib/tmpfiles.d", "etc/systemd/system")) {
+      Files.createDirectories(root.resolve(name));
+    }
+
+    asRoot(root, folder, manual(DEPLOY, "Without Debian's packages"));
+
+    assertOwnedByTheUser(root, "var/lib/flotilla");
+    assertThat(root.resolve("etc/systemd/system/flotilla-node@.service"))
+        .content()
+        .contains("ExecStart=/opt/flotilla/start");
+    assertThat(root.resolve("opt/flotilla/start")).isExecutable();
+    assertThat(root.resolve("etc/flotilla/flotilla.env")).isNotEmptyFile();
+    Workplace user = new Workplace(folder, userEnvironment);
+    assertThat(user.run(root.resolve("usr/local/bin/flotilla"), "--version").out())
+        .startsWith("flotilla ");
   }
 
   /** By their headers, because the script goes by their names. */
@@ -246,6 +282,37 @@ final class PackagesIT {
       up.process().destroy();
       assertThat(up.await().exitCode()).as(up.printed()).isZero();
     }
+  }
+
+  /** The commands below a heading, for this machine's architecture. */
+  private static List<String> manual(String page, String heading) throws IOException {
+    List<String> steps = ManualNote.runBy(PackagesIT.class, page, heading);
+    assertThat(steps).as("%s: %s", page, heading).isNotEmpty();
+    return "aarch64".equals(System.getProperty("os.arch"))
+        ? steps.stream().map(step -> step.replace("x86_64", "aarch64").replace("amd64", "arm64")).toList()
+        : steps;
+  }
+
+  /** Runs steps in one shell, in a folder that has the packages. Their / is {@code root}. */
+  private static void asRoot(Path root, Path folder, List<String> steps) throws Exception {
+    for (String glob : List.of("*-linux-*.tar.gz", "*.deb")) {
+      Path file = only(packages, glob);
+      if (!Files.exists(folder.resolve(file.getFileName()))) {
+        Files.createSymbolicLink(folder.resolve(file.getFileName()), file);
+      }
+    }
+    StringBuilder script =
+        new StringBuilder(Files.readString(Path.of("src/test/resources/manual/root.sh")));
+    steps.forEach(step -> script.append(step.replace(" /", " \"$ROOT\"/")).append(" || exit\n"));
+    Map<String, String> variables = new HashMap<>(tools.variables());
+    variables.put("ROOT", root.toString());
+    new Workplace(folder, variables).run("bash", "-c", script);
+  }
+
+  private static void assertOwnedByTheUser(Path root, String file) throws IOException {
+    String[] account = Files.readAllLines(root.resolve("etc/passwd")).getLast().split(":", -1);
+    assertThat(account[0]).isEqualTo("flotilla");
+    assertThat(Files.getAttribute(root.resolve(file), "unix:uid")).as(file).hasToString(account[2]);
   }
 
   /** As much of a system as dpkg and useradd need. */

@@ -143,6 +143,8 @@ final class RestoreUnderClientsIT {
   @Test
   @Order(3)
   void watchersAndLockHoldersAreToldOfTwoRestoresOfOneBackup() throws Exception {
+    String dryRun = run(ExitCode.DONE, "restore", backups, "--dry-run", "-o", "json");
+    String time = Json.MAPPER.readTree(dryRun).path("time").asString();
     long token = 0;
     long revision = 0;
     for (int groups : List.of(2, 5)) {
@@ -157,7 +159,7 @@ final class RestoreUnderClientsIT {
         watchers.expect(PREFIX + "lost");
 
         nodes.replace(groups);
-        run(ExitCode.DONE, "restore", backups, "--open");
+        run(ExitCode.DONE, "restore", backups, "--open", "--to", time);
         assertThat(content()).isEqualTo(backedUp);
         client.keyspace().put(PREFIX + "new", "1");
         client.put(PREFIX + "new", "1");
