@@ -14,8 +14,7 @@ public final class ManualCalls {
 
   /** The arguments of each different call of {@code flotilla PROGRAM} that has any. */
   public static List<List<String>> of(String program) throws IOException {
-    Pattern call =
-        Pattern.compile("(?m)(?:^|`|\\$ )(?:\\./)?flotilla " + program + " ([^`#\\n]+)");
+    Pattern call = Pattern.compile("(?m)(?:^|`|\\$ )(?:\\./)?flotilla " + program + " ([^`#\\n]+)");
     List<List<String>> calls = new ArrayList<>();
     for (Path folder : List.of(Path.of(".."), Path.of("..", "docs"))) {
       try (Stream<Path> files = Files.list(folder)) {

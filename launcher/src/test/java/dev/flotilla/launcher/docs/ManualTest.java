@@ -130,7 +130,8 @@ final class ManualTest {
               .replaceAll("\",?\\s+\"", " ")
               .concat(note(command).argument().replaceFirst(".*?(without|$)", ""));
       String covers = "%s is covered by %s".formatted(command, note(command).argument());
-      assertThat(Pattern.compile("[\"/](flotilla )?" + name(command) + "\\b").matcher(joined).find())
+      assertThat(
+              Pattern.compile("[\"/](flotilla )?" + name(command) + "\\b").matcher(joined).find())
           .as(covers)
           .isTrue();
       assertThat(options(command))
@@ -192,7 +193,10 @@ final class ManualTest {
     Files.writeString(bin.resolve("mvn"), "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true);
     String pom = Files.readString(ROOT.resolve("pom.xml"));
     List<String> lines =
-        commands.stream().map(ManualCommand::line).filter(line -> line.matches("(mvn|\\.ci/test) .*")).toList();
+        commands.stream()
+            .map(ManualCommand::line)
+            .filter(line -> line.matches("(mvn|\\.ci/test) .*"))
+            .toList();
     assertThat(lines).hasSizeGreaterThan(5);
     for (String line : lines) {
       String printed = line;
@@ -204,7 +208,8 @@ final class ManualTest {
         assertThat(script.waitFor()).as("%s: %s", line, printed).isZero();
         assertThat(printed).contains("test=" + line.split(" ", -1)[1]);
       }
-      for (MatchResult named : Pattern.compile(" -(P|pl )(\\S+)").matcher(printed).results().toList()) {
+      for (MatchResult named :
+          Pattern.compile(" -(P|pl )(\\S+)").matcher(printed).results().toList()) {
         String element = named.group(1).equals("P") ? "<id>%s</id>" : "<module>%s</module>";
         assertThat(named.group(2).replaceFirst("^\\./", "").split(","))
             .as(line)

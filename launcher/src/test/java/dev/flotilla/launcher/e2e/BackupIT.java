@@ -159,7 +159,9 @@ final class BackupIT {
     try (SeaweedServer server = new SeaweedServer(program.get(), temp.resolve("s3"))) {
       run(server, ExitCode.DONE, "backup key create " + key);
       run(server, ExitCode.DONE, "backup key create " + wrongKey);
-      String create = "backup create %s -c %s --s3-region %s --key ".formatted(target, cluster.directory(), SeaweedServer.REGION);
+      String create =
+          "backup create %s -c %s --s3-region %s --key "
+              .formatted(target, cluster.directory(), SeaweedServer.REGION);
       assertThat(run(server, ExitCode.DONE, create + key).lines())
           .singleElement()
           .asString()

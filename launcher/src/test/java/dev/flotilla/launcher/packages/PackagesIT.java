@@ -151,12 +151,19 @@ final class PackagesIT {
   void theArchiveIsInstalledByHandAsTheManualSays(@TempDir Path folder) throws Exception {
     assumeTrue("root".equals(System.getProperty("user.name")), "only root can make a user");
     assumeTrue(
-        tools.attempt("sh", "-c", "command -v systemd-sysusers && command -v systemd-tmpfiles").exitCode() == 0,
+        tools
+                .attempt("sh", "-c", "command -v systemd-sysusers && command -v systemd-tmpfiles")
+                .exitCode()
+            == 0,
         "systemd's tools are missing");
     Path root = emptySystem(folder);
     for (String name :
         List.of(
-            "opt", "usr/local/bin", "usr/lib/sysusers.d", "usr/lib/tmpfiles.d", "etc/systemd/system")) {
+            "opt",
+            "usr/local/bin",
+            "usr/lib/sysusers.d",
+            "usr/lib/tmpfiles.d",
+            "etc/systemd/system")) {
       Files.createDirectories(root.resolve(name));
     }
 
@@ -289,7 +296,9 @@ final class PackagesIT {
     List<String> steps = ManualNote.runBy(PackagesIT.class, page, heading);
     assertThat(steps).as("%s: %s", page, heading).isNotEmpty();
     return "aarch64".equals(System.getProperty("os.arch"))
-        ? steps.stream().map(step -> step.replace("x86_64", "aarch64").replace("amd64", "arm64")).toList()
+        ? steps.stream()
+            .map(step -> step.replace("x86_64", "aarch64").replace("amd64", "arm64"))
+            .toList()
         : steps;
   }
 
