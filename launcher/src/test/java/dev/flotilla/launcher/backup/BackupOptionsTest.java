@@ -59,7 +59,7 @@ final class BackupOptionsTest {
   }
 
   private void assertRefused(int exitCode, String message, String command) {
-    CommandRun run = new CommandRun();
+    CommandRun run = CommandRun.quick();
     assertThat(run.run(("backup " + command.replace("DIR", temp.toString())).split(" ")))
         .as(run::err)
         .isEqualTo(exitCode);
@@ -86,7 +86,7 @@ final class BackupOptionsTest {
 
   @Test
   void aLongStepShowsBytesAndTimeLeftAndAShortOneNothing() {
-    CommandRun run = new CommandRun();
+    CommandRun run = CommandRun.quick();
     AtomicLong nanos = new AtomicLong();
     ProgressMeter meter = ProgressDisplay.meter(run.terminal, nanos::get);
     meter.begin("short", 100);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClientOptionsTest {
-  private final CommandRun run = new CommandRun();
+  private final CommandRun run = CommandRun.quick();
 
   @Test
   void aValueComesOverTls(@TempDir Path folder) throws Exception {
@@ -102,7 +102,7 @@ class ClientOptionsTest {
               List.of("delete", "k"))) {
         List<String> arguments = new ArrayList<>(command);
         arguments.addAll(List.of("-c", balancer.url()));
-        CommandRun refused = new CommandRun();
+        CommandRun refused = CommandRun.quick();
         assertThat(refused.run(arguments.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
         assertThat(refused.err()).contains(HttpApi.LOG_IN);
         arguments.addAll(List.of("--token-file", token));
@@ -125,7 +125,7 @@ class ClientOptionsTest {
     for (String command : List.of("lock", "elect", "watch", "export", "import")) {
       try (FakeBalancer balancer = new FakeBalancer()) {
         balancer.answerNext("GET", 401, "{}");
-        CommandRun refused = new CommandRun();
+        CommandRun refused = CommandRun.quick();
         // The file's path also serves as the name, the prefix and the file to import.
         assertThat(refused.run(command, token, "-c", balancer.url())).isEqualTo(ExitCode.FAILED);
         assertThat(refused.err()).contains("requires a login", HttpApi.LOG_IN);

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
-/** A built checkout of this or an earlier version. */
+/** A built checkout of this or an earlier version. {@code .ci/run} names the same commits. */
 record Release(Path root) {
   static final Release THIS = new Release(Path.of("..").toAbsolutePath().normalize());
 
@@ -64,25 +64,14 @@ record Release(Path root) {
     if (ready != null || Files.exists(release.root.resolve("BUILT"))) {
       return release;
     }
-    Files.createDirectories(release.root);
-    Path tar = release.root.resolve("sources.tar");
-    Ran archive =
+    Ran found =
         run(
-            new ProcessBuilder(
-                "git", "-C", THIS.root.toString(), "archive", "-o", tar.toString(), commit),
+            new ProcessBuilder("git", "-C", THIS.root.toString(), "cat-file", "-e", commit),
             COMMAND_TIMEOUT);
-    assumeTrue(archive.exitCode() == 0, "this clone lacks " + commit + ": " + archive.output());
-    // The start script builds what it lacks. Lint would take minutes, and changes no class.
-    String script =
-        """
-        tar xf sources.tar &&
-        sed -i -e /-Xplugin:ErrorProne/d -e 's/-Xlint:all[^<]*/-J-XX:TieredStopAtLevel=1/' pom.xml &&
-        ./flotilla --version && touch BUILT
-        """;
-    ProcessBuilder build = new ProcessBuilder("sh", "-c", script).directory(release.root.toFile());
+    assumeTrue(found.exitCode() == 0, "this clone lacks " + commit + ": " + found.output());
+    String script = THIS.root.resolve(".ci/build-release").toString();
+    ProcessBuilder build = new ProcessBuilder(script, release.root.getParent().toString(), commit);
     build.environment().put("JAVA_HOME", System.getProperty("java.home"));
-    build.environment().put("FLOTILLA_START_CACHE", "off");
-    build.environment().put("MAVEN_OPTS", "-Dmaven.test.skip -Dspotless.check.skip");
     Ran built = run(build, BUILD_TIMEOUT);
     assertThat(built.exitCode()).as(built.output()).isZero();
     return release;
