@@ -21,7 +21,7 @@ final class LargeRun {
   private static final int SAMPLE_PERCENT = 1;
   private static final int MIN_SAMPLE = 100;
   private static final int PROGRESS_KEYS = 1_000_000;
-  private static final Duration QUIET_LIMIT = Duration.ofMinutes(2);
+  private static final Duration QUIET_LIMIT = Duration.ofMinutes(5);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
   private final MeteredCluster cluster;
@@ -106,7 +106,8 @@ final class LargeRun {
     long startNanos = System.nanoTime();
     work.run();
     double seconds = (System.nanoTime() - startNanos) / 1e9;
-    if (phase == Phase.LOAD) {
+    // A restart replays the log, so it writes too.
+    if (phase == Phase.LOAD || phase == Phase.RESTART) {
       ProcessUsage.awaitQuiet(this::usage, QUIET_LIMIT);
     }
     ProcessUsage used = usage().since(before);
