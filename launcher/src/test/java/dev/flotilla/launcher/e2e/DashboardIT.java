@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -49,7 +48,6 @@ final class DashboardIT {
   private static final Path BROWSER = Path.of("/usr/bin/chromium");
   private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  private static final Duration VISIT_PAUSE = Duration.ofMillis(200);
   private static final Path PICTURES = Path.of("target", "screenshots");
 
   @TempDir private static Path directory;
@@ -106,7 +104,6 @@ final class DashboardIT {
       this(i -> {
         client.write("session/" + i % 200, bytes("value " + i));
         client.read("session/" + i % 200);
-        LockSupport.parkNanos(VISIT_PAUSE.toNanos()); // leaves the cores to the browser
       });
     }
 

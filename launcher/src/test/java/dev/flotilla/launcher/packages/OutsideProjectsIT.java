@@ -272,7 +272,9 @@ final class OutsideProjectsIT {
 
   private static String access(String arguments) {
     CommandRun run = new CommandRun();
-    assertThat(run.run(("access " + arguments).split(" ", -1))).as(run::err).isZero();
+    assertThat(run.run(("access " + arguments + " --timeout 1m").split(" ", -1)))
+        .as(run::err)
+        .isZero();
     return run.out();
   }
 
