@@ -21,4 +21,14 @@ public record Sample(
     long failures,
     double cpuMicros,
     double writtenBytes,
-    double idleCores) {}
+    double idleCores) {
+  private static final double MAX_IDLE_CORES = 0.5;
+
+  /**
+   * Whether the waiting servers took so much, as for a compaction, that the turn says nothing. A
+   * turn with failures always counts, and so does a failover, whose servers are all "waiting".
+   */
+  public boolean wasDisturbed() {
+    return idleCores > MAX_IDLE_CORES && failures == 0 && experiment != Experiment.FAILOVER;
+  }
+}

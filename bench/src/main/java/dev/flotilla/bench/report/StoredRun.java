@@ -36,24 +36,30 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
             .toList());
   }
 
+  /** The turns that count. */
   Stream<Sample> samples(Experiment experiment, Subject subject) {
     return samples.stream()
-        .filter(sample -> sample.experiment() == experiment && sample.subject() == subject);
+        .filter(sample -> sample.experiment() == experiment && sample.subject() == subject)
+        .filter(sample -> !sample.wasDisturbed());
   }
 
   Optional<Spread> spread(Experiment experiment, Subject subject, ToDoubleFunction<Sample> figure) {
     return Spread.of(samples(experiment, subject).mapToDouble(figure));
   }
 
-  /** The machine's speed drifts, so each turn is divided by the other's turn of the same round. */
+  /**
+   * The machine's speed drifts, so each turn is divided by the other's turn of the same round, or
+   * of the nearest round that counts.
+   */
   Optional<Spread> ratio(
       Experiment experiment, Subject subject, Subject against, ToDoubleFunction<Sample> figure) {
     return Spread.of(
         samples(experiment, subject)
             .flatMapToDouble(ours ->
                 samples(experiment, against)
-                    .filter(theirs ->
-                        theirs.round() == ours.round() && figure.applyAsDouble(theirs) > 0)
+                    .filter(theirs -> figure.applyAsDouble(theirs) > 0)
+                    .min(Comparator.comparingInt(theirs -> Math.abs(theirs.round() - ours.round())))
+                    .stream()
                     .mapToDouble(
                         theirs -> figure.applyAsDouble(ours) / figure.applyAsDouble(theirs))));
   }

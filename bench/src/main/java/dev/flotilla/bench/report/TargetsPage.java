@@ -106,7 +106,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
                 .map(each -> each.getKey() + " " + each.getValue())
                 .collect(Collectors.joining(", ")));
     text.paragraph(
-        "Unless a section says otherwise, 64 requests are in flight for 100,000 keys with values of 128 bytes. Every write is fsynced on a majority, and every read is linearizable. The systems take turns; the column *others* has the share of one core that those which waited used meanwhile. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.");
+        "Unless a section says otherwise, 64 requests are in flight for 100,000 keys with values of 128 bytes. Every write is fsynced on a majority, and every read is linearizable. The systems take turns; the column *others* has the share of one core that those which waited used meanwhile, and a turn in which they used more than half is left out. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.");
   }
 
   private void table(MarkdownText text, List<Experiment> experiments) {

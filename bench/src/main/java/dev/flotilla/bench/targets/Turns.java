@@ -18,6 +18,8 @@ final class Turns {
   /** Background work of one turn should not fall into the next. Longer turns leave more of it. */
   private static final int QUIET_MILLIS_PER_SECOND = 250;
 
+  private static final Duration DISTURBANCE_LIMIT = Duration.ofSeconds(45);
+
   /**
    * @param pids the servers whose usage counts for the subject
    */
@@ -74,11 +76,23 @@ final class Turns {
     return order;
   }
 
-  /** One turn. The background work that follows it counts towards its usage. */
+  /** One turn. If waiting servers have disturbed it, it is taken again when they are quiet. */
   Sample take(Experiment experiment, int round, int seconds, Entrant entrant)
       throws IOException, InterruptedException {
     List<Long> waiting =
         testbed.pids().stream().filter(pid -> !entrant.pids().contains(pid)).toList();
+    Sample sample = takeOnce(experiment, round, seconds, entrant, waiting);
+    if (!sample.wasDisturbed()) {
+      return sample;
+    }
+    ProcessUsage.awaitQuiet(() -> ProcessUsage.of(waiting), DISTURBANCE_LIMIT);
+    return takeOnce(experiment, round, seconds, entrant, waiting);
+  }
+
+  /** The background work that follows the turn counts towards its usage. */
+  private Sample takeOnce(
+      Experiment experiment, int round, int seconds, Entrant entrant, List<Long> waiting)
+      throws IOException, InterruptedException {
     ProcessUsage waitingBefore = ProcessUsage.of(waiting);
     ProcessUsage before = ProcessUsage.of(entrant.pids());
     long startNanos = System.nanoTime();

@@ -61,6 +61,21 @@ final class ResultFilesTest {
   }
 
   @Test
+  void aTurnThatWaitingServersDisturbedDoesNotMeetATarget() throws IOException {
+    List<Sample> samples =
+        new ArrayList<>(
+            against(Experiment.HTTP_WRITES, 0, new double[] {400}, new double[] {100}).samples());
+    for (int round = 2; round <= 3; round++) {
+      samples.add(
+          new Sample(Experiment.HTTP_WRITES, Subject.FLOTILLA, round, 4, 450, 1, 1, 0, 1, 1, 0));
+      samples.add(new Sample(Experiment.HTTP_WRITES, Subject.ETCD, round, 4, 50, 1, 1, 0, 1, 1, 1));
+    }
+
+    assertThat(page(EMPTY.with(Experiment.HTTP_WRITES, samples)))
+        .contains("| 4.50 (4.00–4.50) | ≥ 5 | missed |", "| writes, HTTP | etcd | 1 × 4 s |");
+  }
+
+  @Test
   void aRateMissesBelowItsTargetAndALatencyAbove() throws IOException {
     assertThat(page(against(Experiment.HTTP_READS, 0, new double[] {790}, new double[] {100})))
         .contains("| ≥ 8 | missed |");
