@@ -21,8 +21,8 @@ public class WithTls {
   }
 
   private static void use(String way, FlotillaClientBuilder builder) {
-    Duration patience = Duration.ofMinutes(1);
-    try (FlotillaClient client = builder.timeout(patience).connectTimeout(patience).connect()) {
+    Duration maxWait = Duration.ofMinutes(1);
+    try (FlotillaClient client = builder.timeout(maxWait).connectTimeout(maxWait).connect()) {
       client.put("shop/way", way);
       System.out.println(client.get("shop/way").orElseThrow().text() + ": " + outside(client));
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** When the launcher ends, all processes of its cluster end, including those started later. */
 class OrphanIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   @TempDir private Path directory;
 
@@ -41,7 +41,7 @@ class OrphanIT {
 
       ProcessHandle node = ProcessHandle.of(pid(cluster, "n1")).orElseThrow();
       inThisJvm(cluster, "chaos", "kill", "n1");
-      Awaitility.await("n1 killed").atMost(PATIENCE).until(() -> !node.isAlive());
+      Awaitility.await("n1 killed").atMost(MAX_WAIT).until(() -> !node.isAlive());
     }
   }
 
@@ -65,9 +65,9 @@ class OrphanIT {
       cluster.join("n2", "g1");
       cluster.awaitListed("n2");
       inThisJvm(cluster, "chaos", "pause", "n2");
-      Awaitility.await("n2 paused").atMost(PATIENCE).until(() -> isPaused(pid(cluster, "n2")));
+      Awaitility.await("n2 paused").atMost(MAX_WAIT).until(() -> isPaused(pid(cluster, "n2")));
       inThisJvm(cluster, "chaos", "resume", "n2");
-      Awaitility.await("n2 resumed").atMost(PATIENCE).until(() -> !isPaused(pid(cluster, "n2")));
+      Awaitility.await("n2 resumed").atMost(MAX_WAIT).until(() -> !isPaused(pid(cluster, "n2")));
       inThisJvm(cluster, "chaos", "pause", "n2");
       assertThat(cluster.command("chaos", "restart", "n1").exitCode()).isZero();
       assertThat(cluster.interrupt()).isZero();
