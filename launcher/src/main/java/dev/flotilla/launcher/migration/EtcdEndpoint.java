@@ -17,8 +17,10 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.ssl.SslContext;
 import java.net.URI;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -112,7 +114,8 @@ final class EtcdEndpoint implements AutoCloseable {
         T answer = call.on(ClientInterceptors.intercept(channel(), DEADLINE));
         hasAnswered = true;
         return answer;
-      } catch (StatusException e) {
+      } catch (StatusException reported) {
+        StatusException e = asUnavailableIfCutOff(reported);
         boolean loginExpired = password != null && token != null && isLoginExpired(e.getStatus());
         // A wrong address fails at once, but a server that is electing a leader is worth the wait.
         hasAnswered |= String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver:");
@@ -141,6 +144,14 @@ final class EtcdEndpoint implements AutoCloseable {
     }
   }
 
+  /** gRPC reports a connection that ends while a request is written as UNKNOWN or INTERNAL. */
+  private static StatusException asUnavailableIfCutOff(StatusException failure) {
+    Throwable cause = failure.getCause();
+    return cause instanceof ClosedChannelException || cause instanceof Http2Exception
+        ? Status.UNAVAILABLE.withDescription("connection lost").withCause(cause).asException()
+        : failure;
+  }
+
   private static boolean isLoginExpired(Status status) {
     return status.getCode() == Status.Code.UNAUTHENTICATED
         || String.valueOf(status.getDescription())
@@ -161,7 +172,10 @@ final class EtcdEndpoint implements AutoCloseable {
     while (root.getCause() != null) {
       root = root.getCause();
     }
-    String cause = root instanceof StatusException ? "" : ": " + root.getMessage();
+    String cause =
+        root instanceof StatusException || root.getMessage() == null
+            ? ""
+            : ": " + root.getMessage();
     return String.valueOf(failure.getMessage()).lines().findFirst().orElse("")
         + cause
         + " ("
