@@ -60,7 +60,7 @@ final class OutsideProjectsIT {
 
   private static void awaitToken(FlotillaClientBuilder asAnn) {
     Awaitility.await("the balancer knows the token")
-        .atMost(Workplace.PATIENCE)
+        .atMost(Workplace.TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(() -> {
           try (FlotillaClient ann = asAnn.connect()) {

@@ -8,7 +8,6 @@ import com.marcnuri.helm.Helm;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.docs.ManualNote;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,12 +20,9 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -36,9 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The files of deploy/packages/build.sh, made from the jars of this build. */
 @EnabledOnOs(OS.LINUX)
 final class PackagesIT {
-  /** A call of the README, and its response on the next line. */
-  private static final Pattern CALL = Pattern.compile("(?m)^(curl .*/request)\n(\\{.*)$");
-
   private static final String DEPLOY = "docs/deploy.md";
 
   @TempDir private static Path temp;
@@ -272,23 +265,7 @@ final class PackagesIT {
 
   private static void upAndTheReadmesCalls(Workplace user, Path flotilla, String options)
       throws Exception {
-    List<MatchResult> calls =
-        CALL.matcher(Files.readString(CHECKOUT.resolve("README.md"))).results().toList();
-    assertThat(calls).hasSize(3);
-    int port = FreePorts.base();
-    String command = "exec \"$0\" up --base-port " + port + " " + options;
-    try (Workplace.Running up = user.start("sh", "-c", command, flotilla)) {
-      Awaitility.await()
-          .atMost(Workplace.PATIENCE)
-          .until(() -> up.printed().contains("Ready in") || !up.process().isAlive());
-      assertThat(up.printed()).contains("Ready in").doesNotContain("Building", "WARNING");
-      for (MatchResult call : calls) {
-        String curl = call.group(1).replace(":8080", ":" + port);
-        assertThat(user.run("sh", "-c", curl).out().strip()).isEqualTo(call.group(2));
-      }
-      up.process().destroy();
-      assertThat(up.await().exitCode()).as(up.printed()).isZero();
-    }
+    assertThat(QuickStart.run(user, flotilla, options)).doesNotContain("Building");
   }
 
   /** The commands below a heading, for this machine's architecture. */

@@ -16,14 +16,14 @@ import java.util.Map;
  */
 record Workplace(Path folder, Map<String, String> variables) {
   static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
-  static final Duration PATIENCE = Duration.ofMinutes(10);
+  static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   record Result(int exitCode, String out, String err) {}
 
   /** A program that runs. Closing kills it. */
   record Running(Process process, Path out, Path err) implements AutoCloseable {
     Result await() throws IOException, InterruptedException {
-      assertThat(process.waitFor(PATIENCE)).as("ends: %s", printed()).isTrue();
+      assertThat(process.waitFor(TIMEOUT)).as("ends: %s", printed()).isTrue();
       return new Result(process.exitValue(), Files.readString(out), Files.readString(err));
     }
 
