@@ -31,13 +31,14 @@ record DataParts(Testbed testbed, Turns turns, Scale scale) {
     Wrk toSmall = forms(small, SMALL_KEYS);
     turns.warmUp(large, EtcdParts.HTTP_WRITES, 45, toLarge::writes);
     turns.warmUp(small, EtcdParts.HTTP_WRITES, 50, toSmall::writes);
-    // Long turns, so that each has its share of flushes and compactions.
+    // Level 0 is compacted about every 700,000 writes, and the turns should have several of these.
+    // The large group is slower, and its compactions cost more.
     turns.measure(
         Experiment.SIZE_WRITES,
-        20,
+        40,
         List.of(
             new Entrant(Subject.SMALL_DATA, small, toSmall::writes),
-            new Entrant(Subject.LARGE_DATA, large, toLarge::writes)));
+            new Entrant(Subject.LARGE_DATA, large, seconds -> toLarge.writes(3 * seconds))));
     turns.warmUp(small, EtcdParts.HTTP_READS, 15, toSmall::checkedReads);
     turns.warmUp(large, EtcdParts.HTTP_READS, 15, toLarge::checkedReads);
     turns.measure(
