@@ -111,7 +111,7 @@ class SecureClusterTest {
     assertThat(yaml.find()).isTrue();
     Path file = Files.writeString(temp.resolve("shop.yaml"), here(yaml.group(1)));
     follow("flotilla cert ");
-    config = ClusterYaml.read(file, Overrides.of(List.of("bootstrap=true"), Map.of()));
+    config = ClusterYaml.read(file, Overrides.of(List.of(), Map.of()));
     Files.createDirectories(config.logDirectory());
     certificates = new CertificateFolder(temp.resolve("tls"));
     cluster =
@@ -121,6 +121,7 @@ class SecureClusterTest {
             BalancerInstance.Operator.PLAIN,
             (exitCode, reason, cause) -> fail("fatal " + exitCode + ": " + reason, cause));
     network = new Network(1);
+    assertThat(follow("flotilla init ")).doesNotContain("already");
     assertThat(Readiness.await(config, Duration.ofSeconds(60), () -> false, _ -> {}).missing())
         .isEmpty();
     operator = Credentials.load(files(certificates.path(), "admin"));

@@ -59,6 +59,22 @@ final class ConfigurationPageTest {
     assertThat(keys.stream().filter(key -> !page.contains("`" + key + "`"))).isEmpty();
   }
 
+  /** The variables that are no keys of the cluster file. */
+  @Test
+  void thePageNamesEveryVariableForUsers() throws IOException {
+    String page = Files.readString(PAGE);
+    Path reserved = Path.of("../server/src/main/java/dev/flotilla/server/config/Overrides.java");
+    Stream<String> variables =
+        Pattern.compile("\"(FLOTILLA_\\w+)\"")
+            .matcher(Files.readString(reserved))
+            .results()
+            .map(found -> found.group(1));
+
+    assertThat(variables.filter(name -> !page.contains("`" + name + "`")))
+        .as("those with which Flotilla's processes talk to each other")
+        .containsExactly("FLOTILLA_PREPARED", "FLOTILLA_REHEARSAL", "FLOTILLA_SUPERVISED");
+  }
+
   private static Stream<String> keys(String prefix, Class<?> section) {
     return Stream.of(section.getRecordComponents())
         .flatMap(key -> {

@@ -13,13 +13,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a user does with a fresh clone and Maven. Changes that are not committed are not in it. */
 @EnabledOnOs(OS.LINUX)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class CloneIT {
   private static final List<String> ARTIFACTS =
       List.of("flotilla-client", "flotilla-spring-boot-starter");
@@ -49,6 +53,7 @@ final class CloneIT {
   }
 
   @Test
+  @Order(1)
   void theFirstStartBuildsAndAnswersTheReadmesCalls() throws Exception {
     assertThat(QuickStart.run(user, user.folder().resolve("flotilla"), "")).contains("Building");
   }
@@ -68,6 +73,22 @@ final class CloneIT {
     for (String artifact : ARTIFACTS) {
       assertThat(files(remote, artifact)).contains(".jar", ".pom", "-sources.jar", "-javadoc.jar");
     }
+  }
+
+  /** Not first, because it leaves a build. {@link PackagesIT} tests what is in the packages. */
+  @Test
+  @Order(2)
+  void oneCommandBuildsThePackages() throws Exception {
+    assumeTrue(
+        Stream.of("zip", "unzip", "dpkg-deb").allMatch(StartScript::isOnPath),
+        "zip, unzip or dpkg-deb is missing");
+    List<String> steps = ManualNote.runBy(CloneIT.class, "README.md", "Install");
+    assertThat(steps).hasSize(1);
+
+    user.run("sh", "-c", steps.getFirst());
+
+    assertThat(user.run("sh", "-c", "cd target/packages && sha256sum -c SHA256SUMS").out())
+        .contains(".deb: OK", ".tar.gz: OK", ".tgz: OK");
   }
 
   /** What follows the version in the names of an artifact's files. */

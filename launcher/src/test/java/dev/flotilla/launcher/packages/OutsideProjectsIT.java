@@ -93,6 +93,26 @@ final class OutsideProjectsIT {
     assertThat(result.err()).isEmpty();
   }
 
+  @Test
+  void aProgramForTheClientOfTheFirstReleaseRunsUnchanged(@TempDir Path folder) throws Exception {
+    Workplace.Result result =
+        new Workplace(folder, Map.of())
+            .run(
+                "sh",
+                "-c",
+                "printf 'progress\\nlist\\nwatch\\nstop\\n' | \"$0\" \"$@\"",
+                THIS_JAVA.resolve("bin/java"),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                twoJars(),
+                PROJECT.resolveSibling("upgrade/Application.java"),
+                "old/",
+                cluster.node);
+
+    assertThat(result.out()).matches("progress: ok\nlist: 40\nwatch: .*old/.*\nstop: ok\n");
+    assertThat(result.err()).isEmpty();
+  }
+
   /** The jar has its own gRPC and Netty, which find their parts for TLS by name. */
   @Test
   void theSameJarsLogInWithATokenAndWithCertificates(@TempDir Path folder) throws Exception {

@@ -250,7 +250,12 @@ final class PackagesIT {
     assertThat(metadata.path("properties").valueStream())
         .allSatisfy(each -> assertThat(each.has("description")).as("%s", each).isTrue())
         .extracting(each -> each.path("name").asString())
-        .contains("flotilla.addresses", "flotilla.cache-ttl", "flotilla.tls.ca");
+        .contains("flotilla.addresses", "flotilla.cache-ttl", "flotilla.tls.ca")
+        .as("in the manual, where some are short for flotilla.NAME")
+        .allSatisfy(name ->
+            assertThat(CHECKOUT.resolve("docs/client.md"))
+                .content()
+                .containsPattern("`(flotilla)?" + name.replace("flotilla.", ".") + "[`=.]"));
 
     // A class under any other name could clash with one of the application.
     try (ZipFile jar = new ZipFile(only(client, "*[0-9].jar").toFile())) {
