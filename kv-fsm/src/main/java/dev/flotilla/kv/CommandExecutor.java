@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
@@ -39,6 +40,7 @@ final class CommandExecutor {
   /** Limits the answer that a session stores for a batch. */
   private static final int MAX_BATCH_WRITES = 1_024;
 
+  private final KvEngine engine;
   private final KvState state;
   private final Runnable reclaimSpace;
   private final SessionTable sessions;
@@ -49,13 +51,14 @@ final class CommandExecutor {
   private boolean fingerprints = true;
 
   CommandExecutor(
+      KvEngine engine,
       KvState state,
       SessionTable sessions,
       KeyValues keyValues,
       MoveExecutor moves,
       Runnable reclaimSpace) {
     this.reclaimSpace = reclaimSpace;
-
+    this.engine = engine;
     this.moves = moves;
     this.state = state;
     this.sessions = sessions;
@@ -141,6 +144,7 @@ final class CommandExecutor {
   private byte[] applyAll(Batch batch) {
     BatchResult results = new BatchResult(batch.getCommandsCount());
     Set<ByteString> newKeys = NewKeys.of(batch, state);
+    engine.willRead(() -> LikelyReads.of(batch, newKeys));
     for (Command command : batch.getCommandsList()) {
       // Values would make the stored answer large.
       boolean returnsValue =

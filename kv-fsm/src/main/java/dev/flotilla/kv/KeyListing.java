@@ -22,6 +22,9 @@ final class KeyListing {
   /** A record is read with its value, whether the value is listed or not. */
   private static final int MAX_READ_BYTES = 8 << 20;
 
+  /** After this many records, their size tells how many more the page will read. */
+  private static final int SAMPLE_KEYS = 8;
+
   private final KvEngine engine;
   private final KvState state;
   private final long nowMillis;
@@ -60,19 +63,28 @@ final class KeyListing {
         KeyCodec.ordered(range.start()),
         end == null ? RecordKeys.afterArea(KeyCodec.ORDERED) : KeyCodec.ordered(end),
         (key, _) -> collect(key));
-    for (ByteString name : truncated ? names.subList(0, names.size() - 1) : names) {
-      if (!add(name)) {
-        return result.setNextKey(name).build();
+    int count = truncated ? names.size() - 1 : names.size();
+    for (int i = 0; i < count; i++) {
+      if (i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
+        engine.willRead(() -> likelyReads(count));
+      }
+      if (!add(names.get(i))) {
+        return result.setNextKey(names.get(i)).build();
       }
     }
     return truncated ? result.setNextKey(names.getLast()).build() : result.build();
   }
 
+  private java.util.List<byte[]> likelyReads(int count) {
+    long fitting = (long) SAMPLE_KEYS * list.getMaxBytes() / Math.max(1, pageBytes);
+    return names.subList(SAMPLE_KEYS, Math.clamp(fitting, SAMPLE_KEYS, count)).stream()
+        .map(LikelyReads::recordKey)
+        .toList();
+  }
+
   /** Collects keys only: a scan visitor must not read records. */
   private boolean collect(byte[] key) {
-
     ByteString name = KeyCodec.orderedKey(key);
-
     names.add(name);
     nameBytes += name.size();
     truncated =

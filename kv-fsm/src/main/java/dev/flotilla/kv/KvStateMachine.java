@@ -13,6 +13,7 @@ import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.slot.SlotRange;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -54,6 +55,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     keyValues = new KeyValues(state(), expiry());
     commands =
         new CommandExecutor(
+            engine,
             state(),
             sessions,
             keyValues,
@@ -62,6 +64,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     moveQueries = new MoveQueries(state());
     queries = new QueryExecutor(engine, state());
     stats = state().stats();
+  }
+
+  @Override
+  protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
+    return LikelyReads.of(entries);
   }
 
   @Override

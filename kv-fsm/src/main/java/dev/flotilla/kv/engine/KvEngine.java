@@ -1,6 +1,8 @@
 package dev.flotilla.kv.engine;
 
+import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,26 @@ public interface KvEngine extends AutoCloseable {
 
   /** Null when absent. */
   byte @Nullable [] get(byte[] key);
+
+  /**
+   * Reads many keys at once. A key that is not passed to {@code found} may still be there: the
+   * engine may stop at a limit of bytes, and leaves it to {@link #get} to report damage.
+   */
+  default void getSome(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
+    for (byte[] key : keys) {
+      byte[] value = get(key);
+      if (value != null) {
+        found.accept(key, value);
+      }
+    }
+  }
+
+  /**
+   * A hint that these keys are about to be read, before the next write. It changes no result.
+   *
+   * @param keys called only if the hint is likely to help
+   */
+  default void willRead(Supplier<List<byte[]>> keys) {}
 
   /**
    * Visits the entries in {@code [from, to)}, until the visitor returns false. The visitor must not

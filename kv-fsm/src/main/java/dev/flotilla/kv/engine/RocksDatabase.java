@@ -64,9 +64,13 @@ final class RocksDatabase implements AutoCloseable {
 
   private static final long MAX_PENDING_COMPACTION_BYTES = 256L << 30;
 
+  /** A multi-get stops when its values exceed this size. */
+  static final int MULTI_GET_BYTES = 512 << 10;
+
   private final Deque<AutoCloseable> handles = new ArrayDeque<>();
   final RocksDB db;
   final ReadOptions readOptions;
+  final ReadOptions multiGetOptions;
   final WriteOptions writeOptions;
   final FlushOptions flushOptions;
   final RocksDbReclaimer reclaimer;
@@ -79,6 +83,7 @@ final class RocksDatabase implements AutoCloseable {
           options(resources, turn).setCreateIfMissing(create).setErrorIfExists(create);
       db = opened(RocksDB.open(options, folder.toString()));
       readOptions = opened(new ReadOptions());
+      multiGetOptions = opened(new ReadOptions()).setValueSizeSoftLimit(MULTI_GET_BYTES);
       // Writes must not block inside RocksDB: after a flush failed because the disk is full, a
       // blocked write would wait forever and prevent the next flush.
       writeOptions = opened(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);

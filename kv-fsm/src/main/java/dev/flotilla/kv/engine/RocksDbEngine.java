@@ -10,7 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.PerfContext;
@@ -91,6 +93,22 @@ public final class RocksDbEngine implements KvEngine {
     checkOpen();
     try {
       return database.db.get(database.readOptions, key);
+    } catch (RocksDBException e) {
+      throw failed("cannot read", e);
+    }
+  }
+
+  @Override
+  public void getSome(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
+    checkOpen();
+    try {
+      // Null stands for an absent key, and also for one that was not read or is damaged.
+      List<byte[]> values = database.db.multiGetAsList(database.multiGetOptions, keys);
+      for (int i = 0; i < keys.size(); i++) {
+        if (values.get(i) != null) {
+          found.accept(keys.get(i), values.get(i));
+        }
+      }
     } catch (RocksDBException e) {
       throw failed("cannot read", e);
     }

@@ -113,6 +113,10 @@ final class WriteBackCache {
     return value;
   }
 
+  boolean has(byte[] key) {
+    return locate(key, XXH3.hashBytesToLong(key)) != NOT_FOUND;
+  }
+
   /**
    * Caches a record that was read from the engine.
    *

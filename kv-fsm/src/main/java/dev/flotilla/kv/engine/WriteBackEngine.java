@@ -4,6 +4,7 @@ import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -11,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,7 @@ public final class WriteBackEngine implements KvEngine {
   private final Executor executor;
   private final int scannedPrefix;
   private final WriteBackCache cache;
+  private final ReadAhead readAhead;
   private final BiConsumer<byte[], byte[]> buffer = this::buffer;
 
   /** Unwritten records that are scanned frequently; deleted keys have the value ABSENT. */
@@ -81,6 +84,7 @@ public final class WriteBackEngine implements KvEngine {
     this.executor = executor;
     this.scannedPrefix = scannedPrefix;
     this.cache = new WriteBackCache(bytes / 5 * 4);
+    this.readAhead = new ReadAhead(engine);
   }
 
   @Override
@@ -91,11 +95,17 @@ public final class WriteBackEngine implements KvEngine {
     if (cached != null) {
       return KvEngine.isAbsent(cached) ? null : cached;
     }
-    byte[] stored = engine.get(key);
+    byte[] stored = readAhead.get(key);
     if (!isScanned(key)) {
       keep(key, stored == null ? KvEngine.ABSENT : stored);
     }
     return stored;
+  }
+
+  @Override
+  public void willRead(Supplier<List<byte[]>> keys) {
+    checkOpen();
+    readAhead.announce(keys, key -> !isScanned(key) && !cache.has(key));
   }
 
   private void keep(byte[] key, byte[] value) {
@@ -164,6 +174,7 @@ public final class WriteBackEngine implements KvEngine {
     if (writes.isEmpty()) {
       return;
     }
+    readAhead.discard();
     Size size = new Size();
     writes.replay(size);
     if (!cache.couldHold(size.maxBytes())) {
@@ -239,6 +250,7 @@ public final class WriteBackEngine implements KvEngine {
       // Kept for a retry, in case the install fails and the old content stays.
       backgroundWrite = backgroundWrite.retry();
     }
+    readAhead.discard();
     engine.install(directory);
     backgroundWrite = null;
     flushCallback = null;

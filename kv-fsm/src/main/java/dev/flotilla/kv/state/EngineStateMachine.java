@@ -67,6 +67,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     return expiry;
   }
 
+  /** The records that these entries will probably read. It affects no result. */
+  protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
+    return List.of();
+  }
+
   /** Called after the entry's stamp has advanced the clock, before the sweep. */
   protected void begin(CommittedEntry entry) {}
 
@@ -101,6 +106,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
       return List.of();
     }
     failed = true; // until the batch is complete: half of it may be staged
+    engine.willRead(() -> likelyReads(entries));
     List<List<byte[]>> results = new ArrayList<>(entries.size());
     AppliedPosition position = state.applied();
     for (CommittedEntry entry : entries) {

@@ -1,0 +1,58 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.kv.v1.Batch;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** The records that writes will replace, for {@link KvEngine#willRead}. */
+final class LikelyReads {
+  /** A larger record has a block of its own, and gains little from being read with others. */
+  static final int MAX_BYTES = 4 << 10;
+
+  private LikelyReads() {}
+
+  /** Batches are left out: {@link NewKeys} may show that they read nothing. */
+  static List<byte[]> of(List<CommittedEntry> entries) {
+    List<byte[]> keys = new ArrayList<>();
+    for (CommittedEntry entry : entries) {
+      for (byte[] bytes : entry.commands()) {
+        Command command = bytes.length > MAX_BYTES ? null : Messages.parse(Command.parser(), bytes);
+        ByteString key = command == null ? ByteString.EMPTY : keyOf(command);
+        if (!key.isEmpty()) {
+          keys.add(recordKey(key));
+        }
+      }
+    }
+    return keys;
+  }
+
+  static List<byte[]> of(Batch batch, Set<ByteString> newKeys) {
+    return batch.getCommandsList().stream()
+        .filter(command -> command.getPut().getValue().size() <= MAX_BYTES)
+        .map(LikelyReads::keyOf)
+        .filter(key -> !key.isEmpty() && !newKeys.contains(key))
+        .map(LikelyReads::recordKey)
+        .toList();
+  }
+
+  static byte[] recordKey(ByteString key) {
+    return KeyCodec.data(Slots.of(key.toByteArray()), key);
+  }
+
+  private static ByteString keyOf(Command command) {
+    return switch (command.getOpCase()) {
+      case PUT -> command.getPut().getKey();
+      case DELETE -> command.getDelete().getKey();
+      case ADD -> command.getAdd().getKey();
+      case TOUCH -> command.getTouch().getKey();
+      case ASSIGN_SLOTS, TICK, BATCH, OP_NOT_SET -> ByteString.EMPTY;
+    };
+  }
+}

@@ -1,0 +1,153 @@
+package dev.flotilla.kv;
+
+import static dev.flotilla.kv.Commands.add;
+import static dev.flotilla.kv.Commands.batch;
+import static dev.flotilla.kv.Commands.delete;
+import static dev.flotilla.kv.Commands.list;
+import static dev.flotilla.kv.Commands.put;
+import static dev.flotilla.kv.Commands.utf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.range.KeyInterval;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Records that the cache lacks are read together, and every result stays the same. */
+final class ColdReadsTest {
+  private static final int KEYS = 1_000;
+  private static final KvOptions OPTIONS = new KvOptions(1, List.of(KvReplica.ALL_SLOTS));
+
+  private final KvReplica cold =
+      new KvReplica(
+          new WriteBackEngine(counted(), Runnable::run, 16 << 10, KvStateMachine.SCANNED_PREFIX),
+          OPTIONS);
+  private final KvReplica plain = new KvReplica(engine(), OPTIONS);
+  private int readAlone;
+  private int readTogether;
+
+  private static KvEngine engine() {
+    return new InMemoryEngine(new SimulatedDisk(), "state");
+  }
+
+  private KvEngine counted() {
+    KvEngine engine = engine();
+    InvocationHandler counter =
+        (_, method, arguments) -> {
+          if (method.getName().equals("get")) {
+            readAlone++;
+          } else if (method.getName().equals("getSome")) {
+            readTogether += ((List<?>) arguments[0]).size();
+          }
+          return method.invoke(engine, arguments);
+        };
+    return (KvEngine)
+        Proxy.newProxyInstance(
+            KvEngine.class.getClassLoader(), new Class<?>[] {KvEngine.class}, counter);
+  }
+
+  private static String key(int number) {
+    return "k" + (KEYS + number);
+  }
+
+  @BeforeEach
+  void load() {
+    for (KvReplica replica : List.of(cold, plain)) {
+      replica.applyBytes(replica.machine.wake().orElseThrow().command());
+      replica.applyEntry(
+          IntStream.range(0, KEYS).mapToObj(i -> put(key(i), "1")).toArray(Command[]::new));
+    }
+    readAlone = 0;
+    readTogether = 0;
+  }
+
+  private static Command[] additions() {
+    return IntStream.range(0, 100).mapToObj(i -> add(key(7 * i), 1)).toArray(Command[]::new);
+  }
+
+  @Test
+  void theWritesOfAnEntryReadTheirRecordsTogether() {
+    assertThat(cold.applyEntry(additions())).extracting(CommandResult::getNumber).containsOnly(2L);
+
+    assertThat(readTogether).isEqualTo(100);
+    assertThat(readAlone).isLessThan(5);
+  }
+
+  @Test
+  void soDoThoseOfABatch() {
+    Command[] puts =
+        IntStream.range(0, 200)
+            .mapToObj(i -> put(key(3 * i), "x".repeat(50)))
+            .toArray(Command[]::new);
+    Command batch = batch(0, puts);
+    cold.apply(batch);
+    plain.apply(batch);
+    readAlone = 0;
+    readTogether = 0;
+
+    assertThat(cold.apply(batch)).isEqualTo(plain.apply(batch));
+
+    assertThat(readTogether).isGreaterThan(190);
+    assertThat(readAlone).isLessThan(5);
+  }
+
+  @Test
+  void soDoesAList() {
+    assertThat(cold.query(list("k", KEYS)).getKeysList())
+        .isEqualTo(plain.query(list("k", KEYS)).getKeysList());
+
+    assertThat(readTogether).isGreaterThan(KEYS - 10);
+    assertThat(readAlone).isLessThan(10);
+  }
+
+  @Test
+  void aListReadsLittleBeyondItsPage() {
+    for (int i = 0; i < 200; i++) {
+      cold.apply(put(key(i), "v".repeat(1_000)));
+    }
+    readTogether = 0;
+
+    assertThat(cold.query(list(KeyInterval.ofPrefix(utf8("k")), KEYS, 30_000, 1_000)).getKeysList())
+        .hasSize(29);
+
+    assertThat(readTogether).isBetween(15, 29);
+  }
+
+  @Test
+  void aListOfLargeValuesReadsThemOneByOne() {
+    for (int i = 0; i < 20; i++) {
+      cold.apply(put(key(i), "v".repeat(10_000)));
+    }
+    readTogether = 0;
+
+    assertThat(cold.query(list("k", KEYS)).getKeysList()).hasSize(KEYS);
+
+    assertThat(readTogether).isZero();
+  }
+
+  @Test
+  void keysThatRepeatOrVanishGiveTheSameResults() {
+    SplittableRandom random = new SplittableRandom(3);
+    for (int round = 0; round < 300; round++) {
+      Command[] entry =
+          random
+              .ints(random.nextInt(1, 60), 0, KEYS / 4)
+              .mapToObj(i -> random.nextInt(5) == 0 ? delete(key(i)) : add(key(i), 1))
+              .toArray(Command[]::new);
+      assertThat(cold.applyEntry(entry)).isEqualTo(plain.applyEntry(entry));
+    }
+
+    assertThat(cold.machine.stateHash()).isEqualTo(plain.machine.stateHash());
+    assertThat(readTogether).isGreaterThan(1_000);
+  }
+}
