@@ -1,7 +1,7 @@
 package dev.flotilla.kv.engine;
 
 import java.nio.ByteBuffer;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -37,7 +37,7 @@ final class ReadAhead {
     misses = 0;
     List<byte[]> wanted = announced.stream().filter(isMiss).toList();
     if (wanted.size() >= MIN_KEYS) {
-      fetched = HashMap.newHashMap(wanted.size());
+      fetched = LinkedHashMap.newLinkedHashMap(wanted.size());
       engine.getSome(wanted, (key, value) -> fetched.put(ByteBuffer.wrap(key), value));
     }
   }
