@@ -81,7 +81,9 @@ final class BenchScriptsIT {
 
   private Workplace.Result attempt(String command) throws IOException, InterruptedException {
     String line = command.replace("PORT", String.valueOf(FreePorts.base()));
-    return new Workplace(folder, Map.of("JAVA_HOME", System.getProperty("java.home")))
-        .attempt("sh", "-c", "exec \"$0\"/" + line, CHECKOUT);
+    // A script builds what it lacks, with a collector that may clash with the running Maven's.
+    Map<String, String> variables =
+        Map.of("JAVA_HOME", System.getProperty("java.home"), "MAVEN_OPTS", "");
+    return new Workplace(folder, variables).attempt("sh", "-c", "exec \"$0\"/" + line, CHECKOUT);
   }
 }
