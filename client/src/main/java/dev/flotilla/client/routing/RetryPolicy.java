@@ -3,7 +3,6 @@ package dev.flotilla.client.routing;
 import io.github.resilience4j.core.IntervalFunction;
 import io.github.resilience4j.retry.Retry;
 import io.github.resilience4j.retry.RetryConfig;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
@@ -20,9 +19,6 @@ final class RetryPolicy {
   private static final double EARNED_PER_REQUEST = 0.2;
   private static final long FIRST_BACKOFF_MILLIS = 2;
   private static final long MAX_BACKOFF_MILLIS = 50;
-
-  private static final long MIN_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-  private static final long MAX_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final Retry retry;
   private final RouterEnvironment.Ticker ticker;
@@ -52,14 +48,6 @@ final class RetryPolicy {
       long full = Math.min(MAX_BACKOFF_MILLIS, FIRST_BACKOFF_MILLIS << Math.min(attempt - 1, 16));
       return Math.max(1, full / 2 + random.nextLong(full / 2 + 1));
     };
-  }
-
-  /**
-   * The pause while a slot or a leadership changes hands, which costs no token. It grows with the
-   * wait so far: a short handover adds little, and a stuck one causes little load.
-   */
-  static long handoverPauseNanos(long waitedNanos) {
-    return Math.clamp(waitedNanos / 8, MIN_HANDOVER_PAUSE_NANOS, MAX_HANDOVER_PAUSE_NANOS);
   }
 
   /** Call for each new request. */

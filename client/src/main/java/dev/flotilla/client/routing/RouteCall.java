@@ -11,7 +11,6 @@ import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
-import io.github.resilience4j.retry.Retry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -30,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * attempt only. Reads are never unknown.
  *
  * <p>A request follows its slot to another group with the same bytes, and so with the same (client,
- * seq). The slot's sessions move with it, so the rule above holds across groups. Waiting for a move
- * costs no retries and does not count against a circuit breaker.
+ * seq). The slot's sessions move with it, so the rule above holds across groups. {@link Waiting}
+ * decides what happens between two attempts.
  *
  * <p>Each event (reply, timer, leader found) belongs to a step. The first event to end a step
  * continues the request; others of that step are ignored. The monitor guards the fields and is
@@ -69,9 +68,7 @@ final class RouteCall<A extends GroupAnswer> {
   private boolean maybeApplied;
   private @Nullable Leader target;
   private long lastTerm = -1;
-  private @Nullable RetryReason lastReason;
-  private String lastDetail = "";
-  private Retry.@Nullable AsyncContext<RetryReason> attempts;
+  private Waiting waiting = Waiting.NOT_YET;
   private RouterEnvironment.@Nullable Cancellable timer;
 
   /**
@@ -143,7 +140,7 @@ final class RouteCall<A extends GroupAnswer> {
       if (current) {
         group = to;
         lastTerm = -1;
-        attempts = null;
+        waiting = waiting.atAnotherGroup();
       }
     }
     (current ? from : to).withdraw(request.bytes());
@@ -249,12 +246,12 @@ final class RouteCall<A extends GroupAnswer> {
       router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
     }
     A result = decode(group, reply);
-    if (result instanceof KvAnswer.Failed failed && failed.code() == FailureCode.WRONG_SHARD) {
+    RetryReason toWait = Waiting.reasonIn(result);
+    if (toWait == RetryReason.WRONG_SHARD) {
       router.events.redirected(group.id);
-      awaitHandover(sent, RetryReason.WRONG_SHARD);
-    } else if (result instanceof KvAnswer.Failed failed
-        && failed.code() == FailureCode.SLOT_MOVING) {
-      awaitHandover(sent, RetryReason.SLOT_MOVING);
+    }
+    if (toWait != null) {
+      awaitHandover(sent, toWait);
     } else if (certainlyExpiredUnapplied(result)) {
       fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
     } else {
@@ -324,7 +321,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- retrying ----
 
-  /** The slot or the leadership changes hands. Tries until that is done, or until the deadline. */
+  /** Tries until the key or the leadership has changed hands, or until the deadline. */
   private void awaitHandover(int sent, RetryReason reason) {
     int now;
     boolean waits;
@@ -332,12 +329,8 @@ final class RouteCall<A extends GroupAnswer> {
       if (done || step != sent) {
         return;
       }
-      waits = maybeApplied || request.waitsForMove() || reason == RetryReason.REDIRECTED;
-      now = ++step;
-      inFlight = false;
-      target = null;
-      lastReason = reason;
-      lastDetail = "";
+      now = beginWait(waiting.forHandover(reason));
+      waits = maybeApplied || request.waitsForMove() || !waiting.isForKey();
       lastTerm = -1;
     }
     if (!waits) {
@@ -347,12 +340,8 @@ final class RouteCall<A extends GroupAnswer> {
     router.events.retried(group.id, reason);
     if (hasMoved()) {
       proceed(now, false);
-      return;
-    }
-    long pauseNanos = RetryPolicy.handoverPauseNanos(router.now() - startNanos);
-    // An attempt just before the deadline would only turn a certain outcome into an unknown one.
-    if (deadlineNanos - router.now() > 2 * pauseNanos) {
-      router.timer.after(pauseNanos, () -> proceed(now, false));
+    } else {
+      Waiting.pause(router, startNanos, deadlineNanos, () -> proceed(now, false));
     }
   }
 
@@ -360,7 +349,7 @@ final class RouteCall<A extends GroupAnswer> {
    * @param unknown whether the failed attempt may still take effect
    */
   private void retry(int sent, boolean unknown, RetryReason reason, String detail) {
-    Retry.AsyncContext<RetryReason> counted;
+    Waiting wait;
     int now;
     long termTried;
     synchronized (this) {
@@ -368,38 +357,26 @@ final class RouteCall<A extends GroupAnswer> {
         // The attempt was abandoned before and already counted as unknown.
         return;
       }
-      now = ++step;
-      inFlight = false;
-      target = null;
+      wait = waiting.afterFault(reason, detail, retries());
+      now = beginWait(wait);
       maybeApplied |= unknown && request.command();
-      lastReason = reason;
-      lastDetail = detail;
-      if (attempts == null) {
-        attempts = retries().begin();
-      }
-      counted = attempts;
       termTried = lastTerm;
     }
     if (hasMoved()) {
       router.events.retried(group.id, reason);
       proceed(now, false);
-      return;
-    }
-    long delayMillis = counted.onResult(reason);
-    if (delayMillis == RetryPolicy.NONE_LEFT) {
+    } else if (!wait.backOff(
+        router, group.id, termTried, !isStaleRead(), () -> proceed(now, false))) {
       giveUp(now);
-      return;
     }
-    router.events.retried(group.id, reason);
-    Leader known = router.leaders.get(group.id);
-    boolean newer = known != null && known.term() > termTried;
-    // Without a known leader no back-off is needed: the finder pauses between its rounds.
-    boolean finderWaits = known == null && !isStaleRead();
-    if (newer || finderWaits) {
-      proceed(now, false);
-    } else {
-      router.timer.after(TimeUnit.MILLISECONDS.toNanos(delayMillis), () -> proceed(now, false));
-    }
+  }
+
+  /** Ends the attempt, and returns the step of the wait. */
+  private synchronized int beginWait(Waiting wait) {
+    waiting = wait;
+    inFlight = false;
+    target = null;
+    return ++step;
   }
 
   // ---- timer ----
@@ -428,19 +405,19 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     int suspected;
-    boolean waiting;
+    boolean unanswered;
     boolean suspicious;
     synchronized (this) {
       if (done) {
         return;
       }
       suspected = step;
-      waiting = inFlight;
+      unanswered = inFlight;
       suspicious = inFlight && target != null && target.term() > 0;
     }
     // Armed first, so that the deadline holds even if the search for a leader fails.
     armTimer(checkDelayNanos(suspicious ? SUSPECT_EVERY : SUSPECT_AFTER));
-    if (waiting && hasMoved()) {
+    if (unanswered && hasMoved()) {
       // The group may be gone, and then no leader of a newer term would ever end this attempt.
       retry(suspected, true, RetryReason.WRONG_SHARD, "");
     } else if (suspicious) {
@@ -492,15 +469,14 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** No attempts or no retry budget left. */
   private void giveUp(int atStep) {
-    RetryReason last;
-    String detail;
+    Waiting wait;
     synchronized (this) {
       if (done || step != atStep) {
         return;
       }
-      last = lastReason == null ? RetryReason.OVERLOADED : lastReason;
-      detail = lastDetail;
+      wait = waiting;
     }
+    RetryReason last = wait.reasonToGiveUp();
     if (last == RetryReason.REDIRECTED) {
       awaitHandover(atStep, last); // a leader refuses writes while its successor catches up
       return;
@@ -508,21 +484,19 @@ final class RouteCall<A extends GroupAnswer> {
     if (last == RetryReason.NODE_LOST) {
       router.unreachable(); // stale reads, such as those of watches, never ask the finder
     }
-    finish(last.code(), detail.isEmpty() ? last.message() : last.message() + ": " + detail);
+    finish(last.code(), wait.messageToGiveUp());
   }
 
   private void expire() {
-    boolean waiting;
+    boolean unanswered;
     RetryReason last;
     synchronized (this) {
-      waiting = inFlight;
-      last = lastReason;
+      unanswered = inFlight;
+      last = waiting.reasonAtDeadline();
       maybeApplied |= inFlight && request.command();
     }
-    if (waiting) {
+    if (unanswered) {
       finish(FailureCode.TIMEOUT, "the group gave no answer in time");
-    } else if (last == null) {
-      finish(FailureCode.NO_LEADER, RetryReason.REDIRECTED.message());
     } else {
       finish(last.code(), last.message());
     }
@@ -530,9 +504,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void finish(FailureCode code, String message) {
     boolean unknown;
-    boolean moving;
+    boolean forKey;
     synchronized (this) {
-      moving = lastReason == RetryReason.SLOT_MOVING || lastReason == RetryReason.WRONG_SHARD;
+      forKey = waiting.isForKey();
       // Another attempt may have been sent since the caller checked.
       maybeApplied |= inFlight && request.command();
       unknown = maybeApplied;
@@ -548,7 +522,7 @@ final class RouteCall<A extends GroupAnswer> {
           default -> false;
         };
     // A large answer or a long poll may outlast its deadline in a healthy group.
-    if (noAnswer && !moving && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
+    if (noAnswer && !forKey && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
       group.breaker.failed(took);
     } else {
       group.breaker.inconclusive();
