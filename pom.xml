@@ -34,6 +34,7 @@
     <module>bench</module>
     <module>bench/micro</module>
     <module>launcher</module>
+    <module>system-tests</module>
   </modules>
 
   <properties>

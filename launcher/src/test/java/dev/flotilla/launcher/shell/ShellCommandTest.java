@@ -3,10 +3,10 @@ package dev.flotilla.launcher.shell;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.client.SmallCluster;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.system.cluster.SmallCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,2 +1,0 @@
-/** The Java client against real nodes. */
-package dev.flotilla.launcher.client;

@@ -1,2 +1,0 @@
-/** What a release consists of, used as somebody without this checkout uses it. */
-package dev.flotilla.launcher.packages;

@@ -1,0 +1,126 @@
+package dev.flotilla.system.client;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.BalancerOptions;
+import dev.flotilla.balancer.BalancerServer;
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.Tokens;
+import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaClientBuilder;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.access.v1.KeyGrant;
+import dev.flotilla.proto.access.v1.Role;
+import dev.flotilla.proto.access.v1.User;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.system.cluster.SmallCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * A small cluster with balancers that check tokens. A user's token is their name. Ann and Bob may
+ * read and write the keys below {@code shop/}; so may Slow, once a second. Reader may only read
+ * them.
+ */
+final class GuardedCluster implements AutoCloseable {
+  static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  /** Talks to the node, and has all rights. */
+  final FlotillaClient direct;
+
+  final Queue<String> audit = new ConcurrentLinkedQueue<>();
+  private final SmallCluster cluster;
+  private final List<BalancerServer> balancers = new ArrayList<>();
+  private volatile AccessRules rules = new AccessRules(table().build());
+
+  GuardedCluster(Path directory, int balancerCount) throws IOException {
+    cluster = new SmallCluster(directory);
+    for (int i = 0; i < balancerCount; i++) {
+      balancers.add(BalancerServer.start(options()));
+    }
+    direct = patient(cluster.node).connect();
+    direct.put("ready", "");
+    direct.keyspace().put("ready", "");
+  }
+
+  private BalancerOptions options() {
+    return new BalancerOptions(
+        FileLayout.of(cluster.config),
+        HttpOptions.of("127.0.0.1", 0, Duration.ZERO),
+        List.of(),
+        "test",
+        GateLimits.of(4_096, 1 << 20, TIMEOUT),
+        RouterOptions.defaults(),
+        () -> rules,
+        null,
+        new AuditTrail.Options(AuditTrail.Operations.WRITES, false),
+        audit::add,
+        null,
+        null,
+        _ -> {},
+        null);
+  }
+
+  static AccessTable.Builder table() {
+    return AccessTable.newBuilder()
+        .setEnabled(true)
+        .addRoles(role("shop", true))
+        .addRoles(role("reader", false))
+        .addUsers(user("ann", "shop"))
+        .addUsers(user("bob", "shop"))
+        .addUsers(user("slow", "shop").setOperationsPerSecond(1))
+        .addUsers(user("reader", "reader"))
+        .addUsers(user("admin", AccessRules.ROOT));
+  }
+
+  private static Role.Builder role(String name, boolean writes) {
+    ByteString prefix = ByteString.copyFromUtf8("shop/");
+    KeyGrant.Builder keys =
+        KeyGrant.newBuilder().setKey(prefix).setRangeEnd(KeyInterval.afterPrefix(prefix));
+    return Role.newBuilder().setName(name).addGrants(keys.setRead(true).setWrite(writes));
+  }
+
+  static User.Builder user(String name, String role) {
+    return User.newBuilder().setName(name).addRoles(role).addTokenHashes(Tokens.hash(name));
+  }
+
+  void enforce(AccessTable.Builder table) {
+    rules = new AccessRules(table.build());
+  }
+
+  int port(int balancer) {
+    return balancers.get(balancer).port();
+  }
+
+  String url() {
+    return "http://127.0.0.1:" + port(0);
+  }
+
+  String node() {
+    return cluster.node;
+  }
+
+  static FlotillaClientBuilder patient(String... addresses) {
+    return FlotillaClient.builder(addresses).timeout(TIMEOUT).connectTimeout(TIMEOUT);
+  }
+
+  FlotillaClient connectAs(String user) {
+    return patient(url()).token(user).connect();
+  }
+
+  @Override
+  public void close() {
+    direct.close();
+    balancers.forEach(BalancerServer::close);
+    cluster.close();
+  }
+}

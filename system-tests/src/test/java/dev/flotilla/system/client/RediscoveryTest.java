@@ -1,0 +1,93 @@
+package dev.flotilla.system.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.flotilla.client.Change;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.client.ShardedWatch;
+import dev.flotilla.launcher.cluster.JvmCluster;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A client that knows only a balancer's address, while the node behind it changes its port. */
+@Tag("slow")
+class RediscoveryTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  private final int balancerPort = FreePorts.base();
+  @TempDir private Path temp;
+  private @Nullable JvmCluster cluster;
+
+  private void restart(String name) throws IOException {
+    stop();
+    int nodePort = FreePorts.base();
+    String yaml =
+        """
+        cluster: %s
+        bootstrap: true
+        groups: [{name: g1, nodes: [n1]}]
+        nodes: [{name: n1, grpc: "127.0.0.1:%d", http: "127.0.0.1:%d"}]
+        balancer: {http: "127.0.0.1:%d"}
+        """
+            .formatted(name, nodePort + 1, nodePort + 2, balancerPort);
+    cluster =
+        JvmCluster.start(
+            ClusterYaml.parse("flotilla.yaml", yaml, temp.resolve(name), Overrides.none()),
+            false,
+            BalancerInstance.Operator.PLAIN,
+            (exitCode, reason, cause) -> {
+              throw new AssertionError("fatal " + exitCode + ": " + reason, cause);
+            });
+  }
+
+  @AfterEach
+  void stop() {
+    if (cluster != null) {
+      cluster.stop(PATIENCE);
+    }
+  }
+
+  @Test
+  void aClientFindsItsClusterAgainAndRefusesAnotherOne() throws IOException {
+    restart("first");
+    try (FlotillaClient client = connect();
+        FlotillaClient watching = connect()) {
+      client.put("before", "1");
+      restart("first");
+      assertThat(client.get("before")).isPresent();
+
+      ShardedWatch watch = watching.watch("after", client.watch("after").position());
+      client.put("after", "1");
+      assertThat(watch.next(PATIENCE)).extracting(Change::key).containsExactly("after");
+
+      restart("second");
+      FlotillaClient impatient = client.withTimeout(Duration.ofMillis(500));
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> impatient.put("k", "v"))
+                  .isInstanceOf(NotAppliedException.class)
+                  .hasMessageContaining("belongs to cluster 'second', not to 'first'"));
+    }
+  }
+
+  private FlotillaClient connect() {
+    return FlotillaClient.builder("http://127.0.0.1:" + balancerPort)
+        .connectTimeout(PATIENCE)
+        .timeout(PATIENCE)
+        .connect();
+  }
+}

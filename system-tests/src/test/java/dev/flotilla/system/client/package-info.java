@@ -1,0 +1,2 @@
+/** The Java client against real nodes. */
+package dev.flotilla.system.client;

@@ -1,0 +1,582 @@
+package dev.flotilla.system.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.slot.Slots;
+import dev.flotilla.system.cluster.SuiteSecurity;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntConsumer;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.StaleElementReferenceException;
+import org.openqa.selenium.WebElement;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.support.ui.WebDriverWait;
+
+/**
+ * The dashboard in a real browser in front of a real cluster: a leader is killed from the page, and
+ * the page shows the new one. Its states are kept as pictures in {@code target/screenshots}. The
+ * tests follow one another, as a person would go.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
+final class DashboardIT {
+  private static final Path BROWSER = Path.of("/usr/bin/chromium");
+  private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Path PICTURES = Path.of("target", "screenshots");
+
+  @TempDir private static Path directory;
+
+  private static TestCluster cluster;
+  private static ChromeDriver browser;
+  private static Visitors visitors;
+
+  @BeforeAll
+  static void open() throws IOException {
+    assumeTrue(
+        Files.isExecutable(BROWSER) && Files.isExecutable(DRIVER),
+        "no browser here: Debian's chromium and chromium-driver are needed");
+    cluster = TestCluster.start(directory, "--processes", "--enable-chaos");
+    Files.createDirectories(PICTURES);
+    ChromeOptions options = new ChromeOptions();
+    options.setBinary(BROWSER.toString());
+    options.addArguments(
+        // A picture in the middle of a change of colours shows neither.
+        "--force-prefers-reduced-motion",
+        "--headless=new",
+        "--no-sandbox",
+        "--disable-dev-shm-usage",
+        "--window-size=1440,1900");
+    browser =
+        new ChromeDriver(
+            new ChromeDriverService.Builder()
+                .usingDriverExecutable(DRIVER.toFile())
+                .usingAnyFreePort()
+                .build(),
+            options);
+    browser.get("http://" + cluster.balancer() + "/");
+  }
+
+  @AfterAll
+  static void close() throws IOException {
+    if (visitors != null) {
+      visitors.close();
+    }
+    if (browser != null) {
+      browser.quit();
+    }
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  /** Some reads and writes, so that the charts have something to show. */
+  private static final class Visitors implements AutoCloseable {
+    private final Thread thread;
+    private volatile boolean ends;
+
+    Visitors(HttpApi client) {
+      this(i -> {
+        client.write("session/" + i % 200, bytes("value " + i));
+        client.read("session/" + i % 200);
+      });
+    }
+
+    Visitors(IntConsumer visit) {
+      thread = Thread.ofVirtual().start(() -> run(visit));
+    }
+
+    private void run(IntConsumer visit) {
+      for (int i = 0; !ends; i++) {
+        try {
+          visit.accept(i);
+        } catch (RuntimeException e) {
+          // A group has no leader at the moment; that is what is being looked at.
+        }
+      }
+    }
+
+    @Override
+    public void close() {
+      ends = true;
+    }
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static HttpApi client() {
+    return new HttpApi(URI.create("http://" + cluster.balancer()), Duration.ofSeconds(5));
+  }
+
+  private static By test(String id) {
+    return By.cssSelector("[data-testid=" + id + "]");
+  }
+
+  private static WebElement find(String id) {
+    return browser.findElement(test(id));
+  }
+
+  private static WebElement card(String group) {
+    return browser.findElement(
+        By.cssSelector("[data-testid=group-card][data-group=" + group + "]"));
+  }
+
+  private static WebElement row(String node) {
+    return browser.findElement(By.cssSelector("[data-testid=member-row][data-node=" + node + "]"));
+  }
+
+  private static void await(java.util.function.BooleanSupplier condition) {
+    new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
+        .ignoring(StaleElementReferenceException.class)
+        .until(driver -> condition.getAsBoolean());
+  }
+
+  /** Slow disks of the machine that runs this are no matter. */
+  private static boolean isWell() {
+    return find("verdict").getText().startsWith("Every group takes writes")
+        && !find("findings").getText().contains("start n");
+  }
+
+  private static String attribute(WebElement element, String name) {
+    String value = element.getDomAttribute(name);
+    return value == null ? "" : value;
+  }
+
+  private static void picture(String name) throws IOException {
+    byte[] png = browser.getScreenshotAs(OutputType.BYTES);
+    Files.write(PICTURES.resolve(name + ".png"), png);
+  }
+
+  /** Not by the mouse: a finding that appears above the groups moves everything below it. */
+  private static void click(WebElement control) {
+    browser.executeScript("arguments[0].click()", control);
+  }
+
+  private static void press(String node, String fault) {
+    click(row(node).findElement(test("chaos-" + fault)));
+    await(() -> find("confirm-ok").isDisplayed());
+    find("confirm-ok").click();
+  }
+
+  @Test
+  @Order(1)
+  void aHealthyClusterLooksHealthy() throws IOException {
+    visitors = new Visitors(client());
+    HttpApi reader = client();
+    List<Visitors> crowd =
+        Stream.generate(() -> new Visitors(_ -> reader.read("popular"))).limit(4).toList();
+    await(() -> attribute(find("connection"), "data-state").equals("live"));
+    await(DashboardIT::isWell);
+    assertThat(browser.findElements(test("group-card")))
+        .extracting(card -> attribute(card, "data-group"))
+        .containsExactly("g1", "g2", "g3", "etcd", "meta");
+    await(() -> browser.findElements(By.cssSelector("[data-open=true]")).isEmpty());
+    picture("1-healthy-collapsed");
+    click(find("groups-expand"));
+    assertThat(browser.findElements(test("member-row"))).as("three for each group").hasSize(15);
+    await(() -> !browser.findElements(By.cssSelector("[data-kind=leader]")).isEmpty());
+    await(() -> browser.findElements(By.cssSelector("#chart-rate canvas")).size() == 1);
+    // Half a minute of charts would be nicer to look at; a few points are enough to see that they
+    // draw.
+    await(() -> chartPoints() >= 6);
+    try {
+      String hot = "Slot " + Slots.of(bytes("popular")) + " is hot";
+      await(() -> find("hot-slot").getText().startsWith(hot));
+      assertThat(client().send("GET", "/api/status").document().path("hotSlots")).hasSize(1);
+    } finally {
+      crowd.forEach(Visitors::close);
+    }
+    assertThat(browser.findElements(test("node-row"))).hasSize(9);
+    assertThat(find("backup").getText()).isEqualTo("none");
+    assertThat(logErrors()).isEmpty();
+    for (String theme : List.of("dark", "light")) {
+      await(() -> {
+        find("theme-toggle").click();
+        return find("theme-toggle").getText().contains(theme);
+      });
+      assertThat(Accessibility.tooFaint(browser)).as("contrast, " + theme).isEmpty();
+      picture("1-healthy-" + theme);
+    }
+  }
+
+  @Test
+  @Order(1)
+  void theRequestRateCountsEveryOperationOfCallers() {
+    Object total =
+        browser.executeScript(
+            """
+            const rates = {
+              get: 1, add: 2, touch: 4, mvcc_command: 8, mvcc_query: 16, probe: 32, mvcc_watch: 64
+            };
+            return import('/ui/state.js').then(({ normalise, totalRate }) =>
+              totalRate(normalise({ balancer: { rates } }).balancer.rates));
+            """);
+    assertThat(total).isEqualTo(31L);
+  }
+
+  private static long chartPoints() {
+    Object points =
+        browser.executeScript(
+            "return Number(document.querySelector('[data-testid=chart-rate]').dataset.points ||"
+                + " 0)");
+    return points instanceof Number number ? number.longValue() : 0;
+  }
+
+  /** What the browser's console holds: a refused script, an exception. */
+  private static List<String> logErrors() {
+    return browser.manage().logs().get("browser").getAll().stream()
+        .filter(entry -> entry.getLevel().intValue() >= java.util.logging.Level.SEVERE.intValue())
+        .map(entry -> entry.getMessage())
+        .filter(text -> !text.matches(".*/api/keyspace/.* 503 .*")) // a read during an election
+        .toList();
+  }
+
+  @Test
+  @Order(2)
+  void aKeyIsFoundInItsGroup() {
+    WebElement input = find("locate-input");
+    input.sendKeys("greeting");
+    await(() -> !attribute(find("locate-result"), "data-group").isEmpty());
+    assertThat(find("locate-result").getText())
+        .contains(attribute(find("locate-result"), "data-group"));
+  }
+
+  @Test
+  @Order(3)
+  void aKeyIsWrittenReadAndNotOverwrittenBlindly() {
+    find("key-input").sendKeys("greeting");
+    find("key-value").sendKeys("hello");
+    click(find("key-save"));
+    await(() -> find("key-revision").getText().matches("[0-9]+"));
+    assertThat(new String(client().read("greeting").body(), StandardCharsets.UTF_8))
+        .isEqualTo("hello");
+    client().write("greeting", bytes("changed elsewhere"));
+    find("key-value").clear();
+    find("key-value").sendKeys("mine");
+    click(find("key-save"));
+    await(() -> find("key-conflict").isDisplayed());
+    assertThat(new String(client().read("greeting").body(), StandardCharsets.UTF_8))
+        .isEqualTo("changed elsewhere");
+    click(find("key-load-new"));
+    await(() -> find("key-value").getDomProperty("value").contains("changed elsewhere"));
+  }
+
+  @Test
+  @Order(3)
+  void etcdsKeysUsersAndTheApiAreListed() throws IOException {
+    DashboardPages pages = new DashboardPages(browser, "http://" + cluster.balancer(), PICTURES);
+    pages.checkKeyspace();
+    pages.checkApi();
+  }
+
+  private static List<String> controlsWithoutName() {
+    return browser.findElements(By.cssSelector("button, input, textarea, select, a[href]")).stream()
+        .filter(control -> control.isDisplayed() && control.getAccessibleName().isBlank())
+        .map(control -> control.getDomProperty("outerHTML"))
+        .toList();
+  }
+
+  @Test
+  @Order(4)
+  void everyControlHasANameAndTheKeyboardReachesIt() {
+    // A notice that goes away while the names are read takes its button along: then read again.
+    List<String> nameless =
+        new WebDriverWait(browser, TIMEOUT)
+            .ignoring(StaleElementReferenceException.class)
+            .until(page -> controlsWithoutName());
+    assertThat(nameless).isEmpty();
+    assertThat(browser.findElement(By.tagName("html")).getDomAttribute("lang")).isEqualTo("en");
+    assertThat(browser.findElements(By.cssSelector("main"))).hasSize(1);
+    assertThat(Accessibility.notForKeyboards(browser)).isEmpty();
+    WebElement body = browser.findElement(By.tagName("body"));
+    browser.executeScript("document.activeElement.blur(); window.scrollTo(0, 0)");
+    body.sendKeys("?");
+    await(() -> browser.findElement(test("help-dialog")).isDisplayed());
+    browser.switchTo().activeElement().sendKeys(Keys.ESCAPE);
+    await(() -> !browser.findElement(test("help-dialog")).isDisplayed());
+  }
+
+  @Test
+  @Order(5)
+  void aKilledLeaderIsFollowedByANewOneOnThePage() throws IOException {
+    String old = attribute(card("g1"), "data-leader");
+    assertThat(old).isNotEmpty();
+    press(old, "kill");
+    await(() -> attribute(row(old), "data-role").equals("UNREACHABLE"));
+    picture("2-election");
+    await(() -> {
+      String now = attribute(card("g1"), "data-leader");
+      return !now.isEmpty() && !now.equals(old);
+    });
+    String now = attribute(card("g1"), "data-leader");
+    assertThat(cluster.awaitLeaderOf("g1")).isEqualTo(now);
+    await(() -> find("feed").getText().contains(now + " leads g1"));
+    assertThat(find("feed").getText()).contains(old);
+    picture("2-new-leader");
+  }
+
+  /** The planner of this cluster is paused, so the repair waits. */
+  @Test
+  @Order(6)
+  void aDeadNodeIsShownWithTheRepairThatWaits() throws IOException {
+    await(() -> attribute(find("node-row"), "data-health").equals("suspect"));
+    String dead = attribute(find("node-row"), "data-node");
+    assertThat(find("nodes-summary").getText()).contains("1 suspect");
+
+    operate("/api/placement", Map.of("dead-after", "2s"));
+    await(() -> attribute(find("node-row"), "data-health").equals("dead"));
+    await(() -> browser.findElement(By.id("steps")).getText().contains(dead + " is dead"));
+    assertThat(find("step").getText()).startsWith("waiting").contains("placement is paused");
+
+    operate("/api/nodes/" + dead + "/pause", Map.of());
+    await(() -> find("node-row").getText().contains("dead, paused"));
+    assertThat(Accessibility.tooFaint(browser)).as("contrast of nodes and steps").isEmpty();
+    browser.executeScript("document.getElementById('nodes').scrollIntoView()");
+    picture("2-dead-node");
+    operate("/api/nodes/" + dead + "/resume", Map.of());
+    operate("/api/placement", Map.of("dead-after", "10m"));
+  }
+
+  private static void operate(String path, Map<String, String> body) {
+    HttpApi.Response response =
+        new HttpApi(URI.create("http://" + cluster.balancer()), TIMEOUT).post(path, body);
+    assertThat(response.status()).as(response.detail()).isEqualTo(200);
+  }
+
+  @Test
+  @Order(2)
+  void theAgeOfTheNewestBackupIsShown(@TempDir Path target) {
+    command("backup", "create", target.toString(), "--no-encryption");
+
+    await(() -> find("backup").getText().startsWith("restorable to "));
+  }
+
+  /** States that this cluster never has. They are drawn and read before the next real snapshot. */
+  @Test
+  @Order(2)
+  void aDegradedNodeARunningStepAndALateBackupAreShown() {
+    Object shown =
+        browser.executeScript(
+            """
+            const raw = {
+              nodes: [{ name: 'a', health: 'healthy' },
+                { name: 'b', health: 'degraded', score: 20, reason: 'it loses packets', orders: ['restarting'] }],
+              placement: { available: true, moreSteps: 2,
+                steps: [{ state: 'running', seconds: 75, action: 'move g1', reason: 'b is full' }] },
+              backup: { continuous: true, restorableAgeMillis: 300000 },
+            };
+            const files = ['state', 'nodes', 'placement', 'header'].map((name) => import(`/ui/${name}.js`));
+            return Promise.all(files).then(([state, nodes, placement, header]) => {
+              const snapshot = state.normalise(raw);
+              nodes.NodesView.prototype.update(snapshot);
+              placement.PlacementView.prototype.update(snapshot);
+              header.HeaderView.prototype.describe(snapshot);
+              return ['node-rows', 'placement-note', 'steps', 'backup']
+                .map((id) => document.getElementById(id).textContent).join();
+            });
+            """);
+
+    assertThat(String.valueOf(shown))
+        .startsWith("b")
+        .containsSubsequence(
+            "degraded, restarting",
+            "20",
+            "it loses packets",
+            "2 more steps",
+            "running for 1 m 15 s",
+            "move g1",
+            "b is full",
+            "late: restorable to 5 m ago");
+  }
+
+  @Test
+  @Order(7)
+  void aGroupWithoutQuorumIsUnmistakable() throws IOException {
+    String leader = attribute(card("g1"), "data-leader");
+    press(leader, "kill");
+    await(() -> attribute(card("g1"), "data-quorum").equals("false"));
+    await(() -> attribute(find("verdict"), "data-level").equals("bad"));
+    assertThat(find("verdict").getText()).startsWith("g1 takes no writes: ");
+    String advice = "g1: 1 of 3 voters answers; start ";
+    await(() -> find("findings").getText().contains(advice));
+    assertThat(Accessibility.tooFaint(browser)).as("contrast without quorum").isEmpty();
+    // A user who opens the page now sees what happened before.
+    browser.navigate().refresh();
+    await(() -> chartPoints() > 0 && find("findings").getText().contains(advice));
+    await(() -> find("feed").getText().contains("g1 takes no writes: 1 of 3 voters answers"));
+    await(() -> {
+      click(browser.findElement(By.cssSelector("[data-testid=finding] .finding-do > button")));
+      return true; // unless the findings were drawn anew meanwhile
+    });
+    await(() -> find("runbook-dialog").getText().contains("Clients get 503 NO_LEADER"));
+    browser.switchTo().activeElement().sendKeys(Keys.ESCAPE);
+    await(() -> !find("runbook-dialog").isDisplayed());
+    assertThat(attribute(card("g1"), "data-open")).as("opened by its trouble").isEqualTo("true");
+    picture("3-without-quorum");
+    click(find("groups-expand"));
+    for (String node : List.of("n1", "n2", "n3")) {
+      if (attribute(row(node), "data-role").equals("UNREACHABLE")) {
+        press(node, "restart");
+      }
+    }
+    await(() -> attribute(card("g1"), "data-quorum").equals("true"));
+    await(() -> !attribute(card("g1"), "data-leader").isEmpty());
+  }
+
+  @Test
+  @Order(8)
+  void aLeaderStepsDownFromThePage() {
+    await(DashboardIT::isWell);
+    String old = attribute(card("g2"), "data-leader");
+    click(card("g2").findElement(test("step-down")));
+    await(() -> find("confirm-ok").isDisplayed());
+    find("confirm-ok").click();
+    await(() -> {
+      String now = attribute(card("g2"), "data-leader");
+      return !now.isEmpty() && !now.equals(old);
+    });
+  }
+
+  @Test
+  @Order(9)
+  void aRunningNodeIsStartedAgain() throws IOException {
+    await(DashboardIT::isWell);
+    String leader = attribute(card("g3"), "data-leader");
+    long pid = pid(leader);
+    press(leader, "restart");
+    await(() -> !attribute(card("g3"), "data-leader").equals(leader));
+    await(() -> pid(leader) != pid && pid(leader) != 0);
+    await(() -> attribute(row(leader), "data-role").equals("FOLLOWER"));
+  }
+
+  @Test
+  @Order(9)
+  void aRollingRestartIsShownAtItsNode() {
+    await(DashboardIT::isWell);
+    long pid = pid("n9");
+
+    command("restart", "begin", "n9");
+    await(() -> find("nodes-summary").getText().contains("1 restarting"));
+    command("restart", "cancel", "n9");
+    command("restart", "--rolling", "--nodes", "n9");
+
+    assertThat(pid("n9")).isNotEqualTo(pid);
+    await(() -> !find("nodes-summary").getText().contains("restarting"));
+  }
+
+  private static void command(String... arguments) {
+    String[] all =
+        Stream.concat(Stream.of(arguments), Stream.of("-c", cluster.directory().toString()))
+            .toArray(String[]::new);
+    CommandRun run = new CommandRun();
+    assertThat(run.run(all)).as(run::err).isZero();
+  }
+
+  private static long pid(String node) {
+    return cluster.file().nodes().stream()
+        .filter(entry -> entry.name().equals(node))
+        .mapToLong(ProcessFile.NodeEntry::pid)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  @Order(10)
+  void withThirtyGroupsSharesMoveAndChartsAndKeysStayOnTheFirstScreen() throws IOException {
+    await(DashboardIT::isWell);
+    click(find("groups-expand"));
+    browser.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", 1_440, "height", 900, "deviceScaleFactor", 1, "mobile", false));
+    long slotsBefore = slotsOf("g1");
+    HttpApi operator = new HttpApi(URI.create("http://" + cluster.balancer()), TIMEOUT);
+    for (int group = 4; group <= 30; group++) {
+      // Founding so many groups may keep nodes from answering in time. An order is safe to repeat.
+      Map<String, String> order = Map.of("name", "g" + group);
+      Awaitility.await()
+          .pollDelay(Duration.ZERO)
+          .atMost(Duration.ofMinutes(2))
+          .untilAsserted(() -> {
+            HttpApi.Response added = operator.post("/api/groups", order);
+            assertThat(added.status()).as(added.detail()).isEqualTo(200);
+          });
+    }
+    await(() -> find("shares-wanted").findElements(By.tagName("li")).size() == 30);
+    await(() -> slotsOf("g1") < slotsBefore && find("change").getText().contains("slots moved"));
+    // A finding, such as a slow disk of this machine, takes room of its own above the groups.
+    String roomBelowKeyInput =
+        """
+        const advice = document.getElementById('advice');
+        const open = [...document.querySelectorAll('[data-open=true]'), advice];
+        const taken = open.reduce((sum, each) => sum + each.offsetHeight, 0);
+        const bottom = document.getElementById('key-input').getBoundingClientRect().bottom;
+        return Math.round(innerHeight - (bottom + scrollY - taken));
+        """;
+    assertThat((Long) browser.executeScript(roomBelowKeyInput)).isPositive();
+    assertThat(browser.findElements(test("group-card")))
+        .hasSize(32)
+        .allMatch(WebElement::isDisplayed);
+    assertThat(Accessibility.tooFaint(browser)).as("contrast of shares").isEmpty();
+    browser.executeScript("window.scrollTo(0, 0)");
+    picture("6-thirty-groups");
+  }
+
+  private static long slotsOf(String group) {
+    return Long.parseLong(
+        attribute(
+            find("shares-now").findElement(By.cssSelector("[data-group=" + group + "]")),
+            "data-slots"));
+  }
+
+  @Test
+  @Order(11)
+  void aNarrowWindowHoldsEverythingWithoutScrollingSideways() throws IOException {
+    // A window of the browser is at least 500 wide, a phone is not.
+    browser.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", 400, "height", 1_600, "deviceScaleFactor", 1, "mobile", true));
+    Object tooWide =
+        browser.executeScript(
+            "return document.documentElement.scrollWidth - document.documentElement.clientWidth");
+    picture("5-narrow");
+    assertThat(tooWide).isEqualTo(0L);
+    browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+  }
+
+  @Test
+  @Order(12)
+  void withoutABalancerThePageSaysThatItIsOld() throws IOException {
+    cluster.killBalancer();
+    await(() -> !attribute(find("connection"), "data-state").equals("live"));
+    await(() -> find("old-banner").isDisplayed());
+    assertThat(Accessibility.tooFaint(browser)).as("contrast of what is old").isEmpty();
+    picture("4-balancer-gone");
+  }
+}

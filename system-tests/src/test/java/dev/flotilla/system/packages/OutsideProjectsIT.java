@@ -1,0 +1,309 @@
+package dev.flotilla.system.packages;
+
+import static dev.flotilla.system.packages.Workplace.CHECKOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaClientBuilder;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.system.cluster.SmallCluster;
+import java.io.File;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.Logger;
+
+/**
+ * Other people's programs, with the client and the starter from the Maven repository of this build.
+ * JAVA_21_HOME names a JDK 21. The oldest Spring Boot runs on that; {@code -Dflotilla.matrix} runs
+ * every supported one on both Javas, and {@code -Dflotilla.matrix=4.0.0,4.2.1} the named ones.
+ */
+final class OutsideProjectsIT {
+  private static final List<String> BOOTS = List.of("3.5.16", "4.0.10", "4.1.3", "4.2.0");
+  private static final Path PROJECT = Path.of("src/test/resources/outside").toAbsolutePath();
+  private static final Path REPOSITORY = CHECKOUT.resolve("target/repository");
+  private static final Path THIS_JAVA = Path.of(System.getProperty("java.home"));
+  private static final Pattern PROGRAM =
+      Pattern.compile("## From Java\n.*?```java\n(.*?)```", Pattern.DOTALL);
+  private static final String CONNECT = "FlotillaClient.connect(\"127.0.0.1:7001\")";
+
+  @TempDir private static Path temp;
+  private static SmallCluster cluster;
+  private static String version;
+
+  /** May use the keys below shop/ only. */
+  private static String token;
+
+  @BeforeAll
+  static void start() throws IOException {
+    try (Stream<Path> entries = Files.list(REPOSITORY.resolve("dev/flotilla/flotilla-client"))) {
+      version = entries.filter(Files::isDirectory).findAny().orElseThrow().getFileName().toString();
+    }
+    cluster = new SmallCluster(Files.createDirectory(temp.resolve("cluster")));
+    token = addAnn(temp, "--cluster " + cluster.balancer);
+    awaitToken(FlotillaClient.builder(cluster.balancer).token(token));
+  }
+
+  private static void awaitToken(FlotillaClientBuilder asAnn) {
+    Awaitility.await("the balancer knows the token")
+        .atMost(Workplace.TIMEOUT)
+        .ignoreExceptions()
+        .untilAsserted(() -> {
+          try (FlotillaClient ann = asAnn.connect()) {
+            ann.put("shop/open", "yes");
+          }
+        });
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  /** Word for word, straight to the nodes, on the Java that warns the most. */
+  @Test
+  void theReadmesProgramNeedsTwoJarsAndPrintsNoWarning(@TempDir Path folder) throws Exception {
+    Files.writeString(
+        folder.resolve("Example.java"), readmesProgram().replace("127.0.0.1:7001", cluster.node));
+
+    Workplace.Result result =
+        new Workplace(folder, Map.of())
+            .run(
+                THIS_JAVA.resolve("bin/java"),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                twoJars(),
+                "Example.java");
+
+    assertThat(result.out()).isEqualTo("hello\n1\nthe lock is mine\n");
+    assertThat(result.err()).isEmpty();
+  }
+
+  @Test
+  void aProgramForTheClientOfTheFirstReleaseRunsUnchanged(@TempDir Path folder) throws Exception {
+    Workplace.Result result =
+        new Workplace(folder, Map.of())
+            .run(
+                "sh",
+                "-c",
+                "printf 'progress\\nlist\\nwatch\\nstop\\n' | \"$0\" \"$@\"",
+                THIS_JAVA.resolve("bin/java"),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                twoJars(),
+                PROJECT.resolveSibling("upgrade/Application.java"),
+                "old/",
+                cluster.node);
+
+    assertThat(result.out()).matches("progress: ok\nlist: 40\nwatch: .*old/.*\nstop: ok\n");
+    assertThat(result.err()).isEmpty();
+  }
+
+  /** The jar has its own gRPC and Netty, which find their parts for TLS by name. */
+  @Test
+  void theSameJarsLogInWithATokenAndWithCertificates(@TempDir Path folder) throws Exception {
+    try (SmallCluster secured = SmallCluster.secured(folder, "user/ann", "client/shop")) {
+      Path tls = folder.resolve("tls");
+      String secret =
+          addAnn(folder, "--cluster " + secured.balancer + " --cert " + tls.resolve("admin.crt"));
+      awaitToken(FlotillaClient.builder(secured.balancer).tls(tls.resolve("ca.crt")).token(secret));
+
+      Workplace.Result result =
+          new Workplace(folder, Map.of())
+              .run(
+                  THIS_JAVA.resolve("bin/java"),
+                  "-XX:TieredStopAtLevel=1",
+                  "-cp",
+                  twoJars(),
+                  PROJECT.resolve("WithTls.java"),
+                  tls,
+                  secured.node,
+                  secured.balancer,
+                  secret);
+
+      String refused =
+          "permission denied: the key 'bank/balance' is outside the prefixes that ann may write";
+      assertThat(result.out().lines())
+          .containsExactly("token: " + refused, "user: " + refused, "node: all keys");
+      assertThat(result.err()).isEmpty();
+    }
+  }
+
+  private static String twoJars() throws URISyntaxException {
+    Path client =
+        REPOSITORY.resolve(
+            "dev/flotilla/flotilla-client/%1$s/flotilla-client-%1$s.jar".formatted(version));
+    Path slf4j = Path.of(Logger.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    return client + File.pathSeparator + slf4j;
+  }
+
+  static List<String> boots() {
+    String matrix = System.getProperty("flotilla.matrix");
+    if (matrix == null) {
+      return BOOTS.subList(0, 1);
+    }
+    return matrix.contains(".") ? List.of(matrix.split(",", -1)) : BOOTS;
+  }
+
+  @ParameterizedTest
+  @MethodSource("boots")
+  void aSpringBootApplicationWorksWithinItsPrefix(String boot, @TempDir Path folder)
+      throws Exception {
+    String java21 = System.getenv("JAVA_21_HOME");
+    boolean matrix = System.getProperty("flotilla.matrix") != null;
+    assertThat(java21 != null || !matrix).as("JAVA_21_HOME names a JDK 21").isTrue();
+    assumeTrue(java21 != null, "JAVA_21_HOME does not name a JDK 21");
+
+    Workplace project =
+        new Workplace(folder, Map.of("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
+    String classPath = resolve(project, boot);
+    assertThat(classPath.split(File.pathSeparator, -1))
+        .extracting(jar -> Path.of(jar).getFileName().toString())
+        .contains("spring-boot-" + boot + ".jar")
+        .filteredOn(jar -> jar.matches("(flotilla|netty|grpc|protobuf|guava|caffeine).*"))
+        .containsExactlyInAnyOrder(
+            "flotilla-client-" + version + ".jar",
+            "flotilla-spring-boot-starter-" + version + ".jar");
+
+    runShop(project, Path.of(java21), classPath, "shop/" + boot + "/21/");
+    if (matrix) {
+      runShop(project, THIS_JAVA, classPath, "shop/" + boot + "/25/");
+    }
+  }
+
+  private static void runShop(Workplace project, Path java, String classPath, String prefix)
+      throws Exception {
+    Path classes = Files.createTempDirectory(project.folder(), "classes");
+    Files.writeString(project.folder().resolve("Example.java"), readmesProgramBelow(prefix));
+    project.run(
+        java.resolve("bin/javac"),
+        "-J-XX:TieredStopAtLevel=1",
+        "-parameters",
+        "-proc:none",
+        "-cp",
+        classPath,
+        "-d",
+        classes,
+        "Example.java",
+        PROJECT.resolve("Shop.java"));
+
+    Workplace.Result result =
+        project.run(
+            java.resolve("bin/java"),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-cp",
+            classes + File.pathSeparator + classPath,
+            "shop.Shop",
+            "--server.address=127.0.0.1",
+            "--server.port=0",
+            "--spring.main.banner-mode=off",
+            "--logging.level.root=warn",
+            "--management.endpoint.health.show-components=always",
+            "--flotilla.addresses=" + cluster.balancer,
+            "--flotilla.token=" + token,
+            "--flotilla.key-prefix=" + prefix,
+            "--flotilla.timeout=1m",
+            "--flotilla.connect-timeout=1m",
+            "--flotilla.health-timeout=1m");
+
+    assertThat(result.out().lines())
+        .as("%s: %s", prefix, result)
+        .containsSubsequence(
+            "hello",
+            "1",
+            "the lock is mine",
+            "prices: 1 1",
+            "cache entries: 1",
+            "reports while locked: 0",
+            "reports afterwards: 1",
+            "visits: 1 2",
+            "visits without the stored session: 1",
+            "health: {\"status\":\"UP\"}")
+        .anyMatch(line -> line.matches("refused: .*bank/balance.* outside the prefixes.*"));
+    assertThat(result.err()).as(prefix).isEmpty();
+  }
+
+  /**
+   * The class path that Maven gives the project. It has a local repository of its own, because the
+   * user's would keep the client of this build for ever. What the user's has is not downloaded.
+   */
+  private static String resolve(Workplace project, String boot) throws Exception {
+    Path local = Path.of("target/outside-repository").toAbsolutePath();
+    project.run("rm", "-rf", local.resolve("dev/flotilla"));
+    Files.writeString(
+        project.folder().resolve("pom.xml"),
+        Files.readString(PROJECT.resolve("pom.xml"))
+            .replace("@BOOT@", boot)
+            .replace("@VERSION@", version)
+            .replace("@WEB@", boot.startsWith("3.") ? "web" : "webmvc")
+            .replace("@REPOSITORY@", REPOSITORY.toUri().toString()));
+    project.run(
+        "mvn",
+        "--batch-mode",
+        "--quiet",
+        "-Dmaven.repo.local=" + local,
+        "-Dmdep.outputFile=class-path",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath");
+    return Files.readString(project.folder().resolve("class-path"));
+  }
+
+  private static String readmesProgram() throws IOException {
+    Matcher program = PROGRAM.matcher(Files.readString(CHECKOUT.resolve("README.md")));
+    assertThat(program.find()).isTrue();
+    assertThat(program.group(1)).contains(CONNECT);
+    return program.group(1);
+  }
+
+  /** In the syntax of Java 21, with the token, and with keys that the token may use. */
+  private static String readmesProgramBelow(String prefix) throws IOException {
+    String connect =
+        "FlotillaClient.builder(\"%s\").token(\"%s\").connect()".formatted(cluster.balancer, token);
+    return readmesProgram()
+            .replace(CONNECT, connect)
+            .replaceAll("\\.(put|get|add|lock)\\(\"", "$0" + prefix)
+            .replace("IO.println", "System.out.println")
+            .replace("void main()", "public class Example { public static void run()")
+        + "}";
+  }
+
+  /** Enables access, and returns the token of a user who has the keys below shop/. */
+  private static String addAnn(Path folder, String options) throws IOException {
+    Path root =
+        Files.writeString(folder.resolve("root.token"), tokenIn(access("enable " + options)));
+    String asRoot = options + " --token-file " + root;
+    access("grant shop --read shop/ --write shop/ " + asRoot);
+    return tokenIn(access("add-user ann --role shop " + asRoot));
+  }
+
+  private static String access(String arguments) {
+    CommandRun run = new CommandRun();
+    assertThat(run.run(("access " + arguments + " --timeout 1m").split(" ", -1)))
+        .as(run::err)
+        .isZero();
+    return run.out();
+  }
+
+  private static String tokenIn(String output) {
+    return Pattern.compile("flotilla_[\\w-]+")
+        .matcher(output)
+        .results()
+        .findFirst()
+        .orElseThrow()
+        .group();
+  }
+}

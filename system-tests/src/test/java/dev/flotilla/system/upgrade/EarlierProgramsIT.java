@@ -1,0 +1,74 @@
+package dev.flotilla.system.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** All earlier programs refuse data of this version, and change nothing in it. */
+final class EarlierProgramsIT {
+  @TempDir Path temp;
+  private final int base = FreePorts.base();
+
+  @Test
+  void aNewDirectoryIsRefused() throws Exception {
+    Path data = temp.resolve("data");
+    assertRefusedAfterUp(data);
+    startAndStop(up(data));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"format-1-killed", "format-2-killed", "format-3-killed"})
+  void upMigratesAndFinalizesADirectoryByItself(String name) throws Exception {
+    assertRefusedAfterUp(RecordedData.unpack(name, temp));
+  }
+
+  private String[] up(Path data) {
+    return new String[] {
+      "up", "--groups", "2", "--nodes", "3", "--base-port", "" + base, "--data-dir", data.toString()
+    };
+  }
+
+  private void assertRefusedAfterUp(Path data) throws Exception {
+    String[] up = up(data);
+    startAndStop(up);
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 4 ");
+
+    var before = RecordedData.checksums(data);
+    for (Release earlier : Release.allEarlier()) {
+      assertThat(earlier.run(up).exitCode()).isEqualTo(78);
+      Release.Ran node = earlier.run("node", "--name", "n1", "--config", fileFor(data));
+      assertThat(node.exitCode()).as(node.output()).isEqualTo(70);
+      assertThat(node.output()).contains("keep this folder");
+      assertThat(RecordedData.checksums(data)).isEqualTo(before);
+    }
+  }
+
+  private void startAndStop(String[] up) throws Exception {
+    try (NamedProcesses processes = new NamedProcesses(temp)) {
+      processes.start("up", Release.THIS.command(up));
+      processes.await("up", "Ready in");
+      processes.stop("up");
+    }
+    assertThat(Files.readString(temp.resolve("up.out"))).doesNotContain("warning");
+  }
+
+  /** An operator's own file, which every release can read. */
+  private String fileFor(Path data) throws IOException {
+    String cluster = Files.readAllLines(data.resolve("n1/IDENTITY")).get(1).replace("cluster ", "");
+    String text =
+        """
+        cluster: %s
+        groups: [{name: g1, nodes: [n1]}]
+        nodes: [{name: n1, grpc: "127.0.0.1:%d", directory: "%s"}]
+        """
+            .formatted(cluster, base - 1_079, data.resolve("n1"));
+    return Files.writeString(temp.resolve("own.yaml"), text).toString();
+  }
+}

@@ -1,0 +1,110 @@
+package dev.flotilla.system.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.ReplayedGroups;
+import dev.flotilla.launcher.backup.OpenArchive;
+import dev.flotilla.launcher.backup.TargetOptions;
+import dev.flotilla.launcher.backup.WorkFolder;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.proto.kv.v1.KeyInfo;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.server.json.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Every release's backups restore. The script {@code record-backup} in {@code formats} has made
+ * them. A replay compares state hashes, so a failure means that a command's meaning has changed:
+ * never record such a backup again.
+ */
+final class StoredBackupTest {
+  @TempDir Path temp;
+
+  @ParameterizedTest
+  @ValueSource(strings = "backup-0.3.0")
+  void itsLogReplaysToWhatItsReleaseAnswered(String name) throws IOException {
+    var _ = RecordedData.unpack(name, temp);
+    Map<String, String> exported = new TreeMap<>();
+    Files.readAllLines(temp.resolve("keys.jsonl")).stream()
+        .map(Json.MAPPER::readTree)
+        .filter(line -> line.has("key"))
+        .forEach(line -> exported.put(line.path("key").asString(), line.path("value").asString()));
+    Map<String, String> replayed = new TreeMap<>();
+    StringBuilder etcd = new StringBuilder();
+    try (OpenArchive open = new TargetOptions().open(temp.resolve("target").toString());
+        WorkFolder work = new WorkFolder(temp)) {
+      RestorePoint point = open.archive().choose(new RestoreGoal.NewestCut(), (String) null);
+      assertThat(point.segments()).hasSizeGreaterThan(1);
+      try (ReplayedGroups groups =
+          ReplayedGroups.of(open.archive(), point, work.workspace(), ProgressMeter.silent())) {
+        for (Replay group : groups.all()) {
+          group.audit();
+          if (group.isKv()) {
+            keys(group, point.cut().getMillis())
+                .forEach(key ->
+                    replayed.put(key.getKey().toStringUtf8(), key.getValue().toStringUtf8()));
+          } else if (group.name().equals("etcd")) {
+            etcd.append(asEtcdctlPrints(group));
+          }
+        }
+      }
+    }
+    assertThat(replayed).hasSizeGreaterThan(30).isEqualTo(exported);
+    assertThat(etcd.toString())
+        .contains("succeeded")
+        .isEqualTo(Files.readString(temp.resolve("etcd.txt")));
+
+    CommandRun restore = new CommandRun();
+    String command =
+        "restore %1$s/target -c %1$s/cluster.yaml --work-dir %1$s --dry-run".formatted(temp);
+    assertThat(restore.run(command.split(" "))).as(restore::err).isEqualTo(ExitCode.DONE);
+    assertThat(restore.out()).contains("ann", "shop");
+  }
+
+  private static List<KeyInfo> keys(Replay group, long millis) throws IOException {
+    Query.Builder query = Query.newBuilder();
+    query
+        .getListBuilder()
+        .setLimit(1_000)
+        .setMaxBytes(1 << 20)
+        .setMaxValueBytes(1 << 10)
+        .setFollowsMoves(true);
+    return QueryResult.parseFrom(group.machine().queryOwn(query.build().toByteArray(), millis))
+        .getKeysList();
+  }
+
+  private static String asEtcdctlPrints(Replay group) throws IOException {
+    var query = dev.flotilla.proto.mvcc.v1.Query.newBuilder();
+    query
+        .getTxnBuilder()
+        .addSuccessBuilder()
+        .getRequestRangeBuilder()
+        .setKey(ByteString.copyFromUtf8("/"))
+        .setRangeEnd(ByteString.copyFromUtf8("0"));
+    return dev.flotilla.proto.mvcc.v1.QueryResult.parseFrom(
+            group.machine().queryOwn(query.build().toByteArray(), 0))
+        .getTxn()
+        .getResponses(0)
+        .getResponseRange()
+        .getKvsList()
+        .stream()
+        .map(kv -> kv.getKey().toStringUtf8() + "\n" + kv.getValue().toStringUtf8() + "\n")
+        .collect(Collectors.joining());
+  }
+}

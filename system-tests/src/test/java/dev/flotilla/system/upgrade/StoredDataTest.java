@@ -1,0 +1,150 @@
+package dev.flotilla.system.upgrade;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.JvmCluster;
+import dev.flotilla.launcher.cluster.Readiness;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The data of every release opens whole: keys, values, revisions and expiry. The cluster can then
+ * be finalized and grow.
+ */
+final class StoredDataTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  private static final Overrides MEMBERS_STAY =
+      Overrides.of(List.of("placement.paused=true"), Map.of());
+
+  @TempDir Path temp;
+  @AutoClose private final HttpClient http = HttpClient.newHttpClient();
+  private String balancer = "";
+
+  @Test
+  void format1OpensAfterAKill() throws Exception {
+    opensWhole("format-1-killed");
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "format-1-stopped",
+        "format-2-killed",
+        "format-2-stopped",
+        "format-3-killed",
+        "format-3-stopped",
+        "format-4-killed",
+        "format-4-stopped"
+      })
+  void opensWhole(String name) throws Exception {
+    DataDirectory directory = new DataDirectory(RecordedData.unpack(name, temp));
+    ClusterConfig config =
+        directory.prepare(new LocalLayout(FreePorts.base(), 2, 3, 3), MEMBERS_STAY);
+    balancer = "http://" + config.balancer().advertise();
+    JvmCluster cluster =
+        JvmCluster.start(
+            config,
+            false,
+            BalancerInstance.Operator.PLAIN,
+            (exitCode, reason, cause) -> {
+              throw new AssertionError(reason, cause);
+            });
+    try {
+      assertThat(Readiness.await(config, PATIENCE, () -> false, _ -> {}).missing()).isEmpty();
+      JsonNode keys = Json.MAPPER.readTree(temp.resolve("keys.json")).path("keys");
+      List<String> values = Files.readAllLines(temp.resolve("values.txt"));
+      assertSameKeys(keys, values);
+      String data = directory.path().toString();
+      Awaitility.await("the cluster is finalized")
+          .atMost(PATIENCE)
+          .untilAsserted(() -> run("upgrade", "finalize", "-c", data));
+      assertThat(run("upgrade", "-c", data)).contains("level 4");
+      Awaitility.await("every group, meta and etcd too, takes writes")
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(run("health", "-c", balancer)).contains("meta", "etcd"));
+      assertThat(run("members", "g1", "-c", data)).contains("n1", "n2", "n4").doesNotContain("n3");
+      if (name.startsWith("format-1")) {
+        // The file names n3, which has left g1 and may be gone for good.
+        assertThat(run("members", "meta", "-c", data)).contains("n4").doesNotContain("n3");
+      }
+      run("groups", "add", "g3", "-c", data);
+      assertSameKeys(keys, values);
+      assertThat(
+              send("POST", "/api/write", "{\"data\":\"4\"}", "Content-Type", "application/json")
+                  .body())
+          .contains("\"entryId\":4,");
+
+      run("verify", "--timeout", "90s", "-c", data);
+    } finally {
+      cluster.stop(Duration.ofSeconds(10));
+    }
+  }
+
+  private void assertSameKeys(JsonNode keys, List<String> values) throws Exception {
+    assertThat(keys.size()).isGreaterThan(150).isEqualTo(values.size());
+    Map<String, String> expected = new HashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      expected.put(keys.get(i).path("key").asString(), describe(keys.get(i), values.get(i)));
+    }
+    Map<String, String> found = new HashMap<>();
+    for (JsonNode key :
+        Json.MAPPER.readTree(send("GET", "/v1/kv?limit=1000", "").body()).path("keys")) {
+      found.put(key.path("key").asString(), describe(key, send("GET", path(key), "").body()));
+    }
+    assertThat(found).isEqualTo(expected);
+  }
+
+  private static String describe(JsonNode key, String value) {
+    return "%s at revision %s until %s"
+        .formatted(value, key.get("revision"), key.get("expires_at_millis"));
+  }
+
+  private static String path(JsonNode key) {
+    return "/v1/kv/" + URLEncoder.encode(key.path("key").asString(), UTF_8);
+  }
+
+  private HttpResponse<String> send(String method, String path, String body, String... headers)
+      throws IOException, InterruptedException {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(balancer + path))
+            .method(method, HttpRequest.BodyPublishers.ofString(body));
+    return http.send(
+        (headers.length == 0 ? request : request.headers(headers)).build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static String run(String... arguments) {
+    CommandRun command = new CommandRun();
+    assertThat(command.run(arguments)).as(() -> command.out() + command.err()).isZero();
+    return command.out();
+  }
+}
