@@ -66,6 +66,26 @@ final class BalancerArchitectureTest {
   }
 
   @Test
+  void noProtocolKnowsAnother() {
+    slices()
+        .matching("dev.flotilla.balancer.(api|compat|exchange|etcd)..")
+        .should()
+        .notDependOnEachOther()
+        .check(CLASSES);
+  }
+
+  @Test
+  void whatTheProtocolsShareKnowsNoneOfThem() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.flotilla.balancer.[access|calls|gate|http|lease|watch]..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("dev.flotilla.balancer.[api|compat|exchange|etcd]..")
+        .check(CLASSES);
+  }
+
+  @Test
   void packagesHaveNoCycles() {
     slices().matching("dev.flotilla.(**)").should().beFreeOfCycles().check(CLASSES);
   }

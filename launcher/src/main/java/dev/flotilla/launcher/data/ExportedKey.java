@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.balancer.api.Durations;
+import dev.flotilla.balancer.calls.Durations;
 import dev.flotilla.client.Request;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;

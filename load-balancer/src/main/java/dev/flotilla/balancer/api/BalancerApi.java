@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.exchange.ExchangeApi;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The data routes of a balancer. */
+/** The routes of the form API and the REST API. */
 public final class BalancerApi {
   private BalancerApi() {}
 
@@ -18,10 +18,7 @@ public final class BalancerApi {
     routes.add(new PrefixDeleteApi(calls).route());
     routes.add(new BatchApi(calls).route());
     routes.add(new WatchApi(calls, feeds).route());
-    routes.add(new LayoutApi(calls.service).route());
-    routes.add(
-        new ExchangeApi(calls.service, feeds.service(), ListApi.lists(calls.service), feeds)
-            .route());
+    routes.add(new LayoutApi(calls.service()).route());
     return routes;
   }
 }

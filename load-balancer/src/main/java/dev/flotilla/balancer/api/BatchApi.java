@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.calls.CallHeaders;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -105,7 +107,7 @@ final class BatchApi {
       int started,
       int maxReads,
       Queue<Running> running) {
-    boolean combines = calls.service.combinesWrites(options);
+    boolean combines = calls.service().combinesWrites(options);
     List<Permit> permits = new ArrayList<>();
     for (KvRequest operation : waiting) {
       int count = running.size() + permits.size();

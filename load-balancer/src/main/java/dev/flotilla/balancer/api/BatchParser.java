@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.calls.Durations;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.client.routing.KvRequest;

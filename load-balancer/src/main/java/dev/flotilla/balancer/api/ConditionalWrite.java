@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.calls.CallHeaders;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.CallOptions;
@@ -46,7 +48,7 @@ final class ConditionalWrite {
     this.creates = command.apply(NEVER) instanceof KvRequest.Put;
     this.options = CallHeaders.parse(request);
     this.nanoTime = nanoTime;
-    long max = calls.gate.limits().maxTimeout().toNanos();
+    long max = calls.gate().limits().maxTimeout().toNanos();
     long asked = options.timeoutNanos();
     this.deadlineNanos = nanoTime.getAsLong() + (asked == 0 ? max : Math.min(asked, max));
   }

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
@@ -45,7 +46,7 @@ final class FormApi {
   }
 
   Route route() {
-    return Route.data("POST", "/request", maxBodyBytes(calls.gate.limits()), this::request)
+    return Route.data("POST", "/request", maxBodyBytes(calls.gate().limits()), this::request)
         .withErrors(FormApi::error);
   }
 

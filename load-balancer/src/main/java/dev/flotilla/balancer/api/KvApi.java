@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.calls.Durations;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.PercentCoding;
 import dev.flotilla.balancer.http.QueryString;
@@ -32,7 +34,7 @@ final class KvApi {
 
   List<Route> routes() {
     return List.of(
-        Route.data("PUT", PATH, calls.gate.limits().maxValueBytes(), this::put),
+        Route.data("PUT", PATH, calls.gate().limits().maxValueBytes(), this::put),
         Route.data("POST", PATH, 0, this::update),
         Route.data("DELETE", PATH, 0, this::delete),
         Route.data("GET", PATH, 0, (WebRequest request) -> read(request, false)),

@@ -1,6 +1,8 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.calls.CallHeaders;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -12,15 +14,10 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.MergingScan;
-import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.ScanCursor;
 import dev.flotilla.range.KeyInterval;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Lists keys in ascending order. Reads are linearizable per group, but the pages are not a snapshot
@@ -35,17 +32,7 @@ final class ListApi {
 
   ListApi(KvCalls calls) {
     this.calls = calls;
-    this.walk = lists(calls.service);
-  }
-
-  static MergingScan lists(KvService service) {
-    return new MergingScan(service, System::nanoTime, ListApi::after);
-  }
-
-  private static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
-    Executor later = CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
-    CompletableFuture<Void> scheduled = CompletableFuture.runAsync(task, later);
-    return () -> scheduled.cancel(false);
+    this.walk = calls.lists();
   }
 
   Route route() {
@@ -90,12 +77,12 @@ final class ListApi {
   }
 
   private int keyBytes(int limit) {
-    return Math.min(MergingScan.MAX_PAGE_BYTES, limit * calls.gate.limits().maxKeyBytes());
+    return Math.min(MergingScan.MAX_PAGE_BYTES, limit * calls.gate().limits().maxKeyBytes());
   }
 
   /** Waits until memory for the largest possible page is reserved. */
   private void reserve(Permit permit, int bytes) {
-    long timeoutNanos = calls.gate.limits().maxTimeout().toNanos();
+    long timeoutNanos = calls.gate().limits().maxTimeout().toNanos();
     if (bytes > Gate.SMALL_BYTES && !KvCalls.await(permit.reserve(bytes, timeoutNanos))) {
       throw HttpProblem.overloaded(429, "there is no memory for a page; a lower limit needs less");
     }

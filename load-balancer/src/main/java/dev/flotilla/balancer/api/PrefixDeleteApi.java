@@ -1,6 +1,8 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.calls.CallHeaders;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -32,7 +34,7 @@ final class PrefixDeleteApi {
 
   PrefixDeleteApi(KvCalls calls) {
     this.calls = calls;
-    this.deletes = new RangeDelete(calls.service, ListApi.lists(calls.service));
+    this.deletes = new RangeDelete(calls.service(), calls.lists());
   }
 
   Route route() {
@@ -63,7 +65,7 @@ final class PrefixDeleteApi {
     request.onHangUp(() -> run.abandoned = true);
     return request
         .permit()
-        .reserve(MergingScan.MAX_PAGE_BYTES, calls.gate.limits().maxTimeout().toNanos())
+        .reserve(MergingScan.MAX_PAGE_BYTES, calls.gate().limits().maxTimeout().toNanos())
         .thenCompose(reserved -> {
           if (!reserved) {
             throw HttpProblem.overloaded(429, "there is no memory for a page of keys");

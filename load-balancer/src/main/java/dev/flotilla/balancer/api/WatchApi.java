@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.ChunkedBody;

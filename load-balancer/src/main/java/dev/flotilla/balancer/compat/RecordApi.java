@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.compat;
 
-import dev.flotilla.balancer.api.KvCalls;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;

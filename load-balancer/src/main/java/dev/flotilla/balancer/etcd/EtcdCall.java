@@ -1,17 +1,12 @@
 package dev.flotilla.balancer.etcd;
 
-import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.range.KeyInterval;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,20 +28,6 @@ record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader)
       throw new IllegalStateException("a client's call has not passed the gate");
     }
     return new EtcdCall(permit, Context.current().getDeadline(), Admission.NEEDS_LEADER.get());
-  }
-
-  /**
-   * Throws unless the client has permission for all these keys of a lease.
-   *
-   * @param right {@link Permissions#mayRead} or {@link Permissions#mayWrite}
-   */
-  void requireLeased(List<ByteString> keys, Predicate<KeyInterval> right) {
-    for (ByteString key : keys) {
-      if (!right.test(KeyInterval.ofKey(key))) {
-        permit.audit().denied(permit.caller(), "lease", List.of(key));
-        throw EtcdErrors.permissionDenied();
-      }
-    }
   }
 
   /** Options for the next request of this call. */

@@ -79,14 +79,16 @@ final class EtcdLease {
         .read(Query.newBuilder().setLease(from).build(), call)
         .thenCompose(answer -> {
           LeaseInfo lease = answer.result().getLease();
-          LeaseRights.requireOwner(call, lease);
+          store.leaseRights(call).requireOwner(lease);
           response
               .setHeader(store.header(answer))
               .setTTL(lease.getGrantedSeconds() == 0 ? -1 : lease.getRemainingSeconds())
               .setGrantedTTL(lease.getGrantedSeconds())
               .addAllKeys(lease.getKeysList());
           if (!lease.getMore()) {
-            call.requireLeased(response.getKeysList(), call.permit().permissions()::mayRead);
+            store
+                .leaseRights(call)
+                .requireKeys(response.getKeysList(), call.permit().permissions()::mayRead);
             return CompletableFuture.completedFuture(response.build());
           }
           from.setAfterKey(lease.getKeysList().getLast());
@@ -120,7 +122,7 @@ final class EtcdLease {
       int index = i;
       added =
           added
-              .thenCompose(_ -> LeaseRights.isListed(store, call, page, index))
+              .thenCompose(_ -> store.leaseRights(call).isListed(page, index))
               .thenAccept(own -> {
                 if (own) {
                   response.addLeases(LeaseStatus.newBuilder().setID(id));

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.lease.LeaseRights;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest.Consistency;
@@ -70,8 +71,29 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   CompletableFuture<?> authorise(Command command, EtcdCall call) {
     KvAnswer.Failed refused = call.permit().decide(new MvccRequest.Execute(group, command));
     return refused == null
-        ? LeaseRights.check(this, call, command)
+        ? leaseRights(call).check(command, command.hasRevokeLease())
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
+  }
+
+  LeaseRights leaseRights(EtcdCall call) {
+    return new LeaseRights(
+        call.permit(),
+        new LeaseRights.Protocol() {
+          @Override
+          public CompletableFuture<MvccAnswer.Read> read(Query query) {
+            return EtcdStore.this.read(query, call.options());
+          }
+
+          @Override
+          public RuntimeException denied() {
+            return EtcdErrors.permissionDenied();
+          }
+
+          @Override
+          public RuntimeException tooManyLeases() {
+            return EtcdErrors.requestTooLarge();
+          }
+        });
   }
 
   /** Reads linearizably. */

@@ -68,12 +68,12 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   private void renewWaiting() {
     while (!checking && !ended && !waiting.isEmpty()) {
       long lease = waiting.remove();
-      if (LeaseRights.mayUseAll(call) || own.contains(lease)) {
+      if (store.leaseRights(call).mayUseAll() || own.contains(lease)) {
         renew(lease, true);
       } else {
         checking = true;
         loop.whenDone(
-            LeaseRights.isOwn(store, call, lease), (isOwn, error) -> checked(lease, isOwn, error));
+            store.leaseRights(call).isOwn(lease), (isOwn, error) -> checked(lease, isOwn, error));
       }
     }
   }

@@ -142,7 +142,7 @@ public final class KeyspaceBrowser {
       LeasePage page =
           await(store.read(Query.newBuilder().setLeases(list).build(), call)).result().getLeases();
       for (int i = 0; i < page.getIdsCount(); i++) {
-        if (await(LeaseRights.isListed(store, call, page, i))) {
+        if (await(store.leaseRights(call).isListed(page, i))) {
           if (leases.size() == limit) {
             return new Page<>(leases, leases.getLast().id());
           }

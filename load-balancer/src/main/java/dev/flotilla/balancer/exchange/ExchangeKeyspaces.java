@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.exchange;
 
-import dev.flotilla.balancer.etcd.OwnLeases;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.lease.OwnLeases;
 import dev.flotilla.client.exchange.AnswerFormat;
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.routing.CallOptions;
@@ -43,7 +43,8 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     Command command = allowed(call.getCommand(), ExchangeCalls.user(permit));
     Function<CallOptions, CompletableFuture<Answer.Builder>> execute =
         left ->
-            OwnLeases.execute(service, group, command, permit, left)
+            new OwnLeases(service, group, CallDeadline.startNow(left)::left)
+                .execute(command, permit)
                 .thenApply(AnswerFormat::ofKeyspace);
     // As at etcd's port, renewals are not rate-limited: a busy user would lose their locks.
     return unless(

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.operator;
 
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.api.KvCalls;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;

@@ -5,7 +5,7 @@ import dev.flotilla.balancer.operator.EventsController;
 import dev.flotilla.balancer.operator.KeyspaceController;
 import dev.flotilla.balancer.operator.LogInController;
 import dev.flotilla.balancer.operator.OperationsController;
-import dev.flotilla.balancer.operator.PlacementController;
+import dev.flotilla.balancer.operator.RingController;
 import dev.flotilla.balancer.operator.StatusController;
 import dev.flotilla.balancer.operator.TopologyController;
 import java.util.concurrent.Executor;
@@ -45,7 +45,7 @@ import tools.jackson.databind.json.JsonMapper;
   KeyspaceController.class,
   LogInController.class,
   OperationsController.class,
-  PlacementController.class,
+  RingController.class,
   StatusController.class,
   TopologyController.class
 })

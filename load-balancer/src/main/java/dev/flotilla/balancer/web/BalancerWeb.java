@@ -1,8 +1,9 @@
 package dev.flotilla.balancer.web;
 
 import dev.flotilla.balancer.api.BalancerApi;
-import dev.flotilla.balancer.api.KvCalls;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.compat.RecordApi;
+import dev.flotilla.balancer.exchange.ExchangeApi;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.IncomingRequest;
 import dev.flotilla.balancer.http.Routes;
@@ -11,6 +12,7 @@ import dev.flotilla.balancer.http.WebApplication;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.operator.Probes;
+import dev.flotilla.balancer.watch.KeyFeeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -48,7 +50,9 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     this.threads = threads;
     this.calls = new KvCalls(services.service(), services.gate());
     OperatorServices operator = services.operator();
-    List<Route> all = new ArrayList<>(BalancerApi.routes(calls, services.feeds()));
+    KeyFeeds feeds = services.feeds();
+    List<Route> all = new ArrayList<>(BalancerApi.routes(calls, feeds));
+    all.add(new ExchangeApi(services.service(), feeds.service(), calls.lists(), feeds).route());
     all.add(new RecordApi(calls).route());
     all.addAll(new Probes(services.service(), services.gate().access(), operator.watch()).routes());
     this.routes = new Routes(all);

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.web;
 
-import dev.flotilla.balancer.api.KvCalls;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.IncomingRequest;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse;

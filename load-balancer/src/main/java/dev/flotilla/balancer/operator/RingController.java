@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.api.KvCalls;
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.WebRequest;
@@ -16,13 +16,13 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The placement of keys: slots, groups and nodes. */
+/** The ring: which group owns each slot, and where a key lives. */
 @RestController
-public final class PlacementController {
+public final class RingController {
   private final KvService service;
   private final KvCalls calls;
 
-  PlacementController(KvService service, KvCalls calls) {
+  RingController(KvService service, KvCalls calls) {
     this.service = service;
     this.calls = calls;
   }

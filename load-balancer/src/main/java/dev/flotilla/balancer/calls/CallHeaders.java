@@ -1,4 +1,4 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.calls;
 
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Headers for all operations: {@code X-Client-Id}, {@code X-Request-Seq} and {@code X-Acked-Below}
  * make a caller's own retries exactly-once; {@code X-Timeout} shortens the default timeout.
  */
-final class CallHeaders {
-  static final String CLIENT_ID = "X-Client-Id";
+public final class CallHeaders {
+  public static final String CLIENT_ID = "X-Client-Id";
   static final String REQUEST_SEQ = "X-Request-Seq";
   static final String ACKED_BELOW = "X-Acked-Below";
   static final String TIMEOUT = "X-Timeout";
@@ -26,7 +26,7 @@ final class CallHeaders {
   /**
    * @throws HttpProblem 400
    */
-  static CallOptions parse(WebRequest request) {
+  public static CallOptions parse(WebRequest request) {
     String clientId = request.header(CLIENT_ID);
     String seq = request.header(REQUEST_SEQ);
     String timeout = request.header(TIMEOUT);

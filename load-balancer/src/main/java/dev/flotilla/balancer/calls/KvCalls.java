@@ -1,4 +1,4 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.calls;
 
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
@@ -12,16 +12,20 @@ import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Executes operations for the HTTP API, and maps answers and failures to HTTP. */
+/** Executes operations for the HTTP routes, and maps answers and failures to HTTP. */
 public final class KvCalls {
-  final KvService service;
-  final Gate gate;
+  private final KvService service;
+  private final Gate gate;
 
   /** Filled on demand. Ids are never reused, so no entry becomes wrong. */
   private final Map<Integer, String> groupNames = new ConcurrentHashMap<>();
@@ -34,16 +38,35 @@ public final class KvCalls {
     this.gate = gate;
   }
 
+  public KvService service() {
+    return service;
+  }
+
+  public Gate gate() {
+    return gate;
+  }
+
+  /** Lists keys across all groups. */
+  public MergingScan lists() {
+    return new MergingScan(service, System::nanoTime, KvCalls::after);
+  }
+
+  private static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
+    Executor later = CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
+    CompletableFuture<Void> scheduled = CompletableFuture.runAsync(task, later);
+    return () -> scheduled.cancel(false);
+  }
+
   /**
    * Executes an operation with the identity and timeout of the request's headers. The future
    * completes with {@link HttpProblem} when the operation fails.
    */
-  CompletableFuture<KvAnswer> execute(WebRequest request, KvRequest call) {
+  public CompletableFuture<KvAnswer> execute(WebRequest request, KvRequest call) {
     return request.permit().execute(call, CallHeaders.parse(request)).thenApply(this::successful);
   }
 
   /** Reads a value of any size, otherwise like {@link #execute(WebRequest, KvRequest)}. */
-  CompletableFuture<KvAnswer> read(WebRequest request, KvRequest.Get get) {
+  public CompletableFuture<KvAnswer> read(WebRequest request, KvRequest.Get get) {
     return request.permit().read(get, CallHeaders.parse(request)).thenApply(this::successful);
   }
 
@@ -116,7 +139,7 @@ public final class KvCalls {
   }
 
   /** The key's revision; 0 when it is absent or unknown. */
-  static long revision(KvAnswer answer) {
+  public static long revision(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written written -> written.revision();
       case KvAnswer.Added added -> added.revision();
@@ -129,7 +152,7 @@ public final class KvCalls {
   }
 
   /** The status of an operation that was applied, alone or in a batch. */
-  static int status(KvRequest operation, KvAnswer answer) {
+  public static int status(KvRequest operation, KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written put when operation instanceof KvRequest.Put ->
           put.existed() ? 200 : 201;

@@ -1,4 +1,4 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.balancer.calls;
 
 import dev.flotilla.balancer.http.HttpProblem;
 import java.util.OptionalLong;
@@ -13,7 +13,7 @@ public final class Durations {
   /**
    * @throws HttpProblem 400
    */
-  static long ttlMillis(String text) {
+  public static long ttlMillis(String text) {
     return parseMillis(text)
         .orElseThrow(
             () -> HttpProblem.badRequest("ttl must be a duration such as 500ms, 30s, 5m, 2h, 7d"));

@@ -1,0 +1,108 @@
+package dev.flotilla.balancer.lease;
+
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.Query;
+import dev.flotilla.proto.mvcc.v1.RenewLeases;
+import dev.flotilla.proto.mvcc.v1.Status;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * {@link LeaseRights} for a protocol other than etcd's. It is stricter in one point: a key may be
+ * attached only to a lease of the caller's own.
+ *
+ * @param left the call's options, with the time that is left
+ */
+public record OwnLeases(MvccService service, int group, Supplier<CallOptions> left)
+    implements LeaseRights.Protocol {
+
+  /**
+   * Executes a command unless it uses another user's lease. The future always completes normally.
+   *
+   * @param command that the gate has permitted; a renewal has one lease
+   */
+  public CompletableFuture<MvccAnswer> execute(Command command, Permit permit) {
+    return checked(new LeaseRights(permit, this), command)
+        .handle((allowed, error) ->
+            error == null
+                ? service.execute(new MvccRequest.Execute(group, allowed), left.get())
+                : CompletableFuture.completedFuture(refusal(error)))
+        .thenCompose(Function.identity());
+  }
+
+  private static CompletableFuture<Command> checked(LeaseRights rights, Command command) {
+    if (!command.hasRenewLeases() || rights.mayUseAll()) {
+      return rights.check(command, true).thenApply(_ -> command);
+    }
+    // No lease has the id 0, so another user's is answered like one that has ended.
+    return rights
+        .isOwn(command.getRenewLeases().getIds(0))
+        .thenApply(own ->
+            own
+                ? command
+                : Command.newBuilder().setRenewLeases(RenewLeases.newBuilder().addIds(0)).build());
+  }
+
+  @Override
+  public CompletableFuture<MvccAnswer.Read> read(Query query) {
+    return service
+        .execute(
+            new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false),
+            new CallOptions(left.get().timeoutNanos(), null))
+        .thenApply(answer ->
+            switch (answer) {
+              case MvccAnswer.Read read when read.result().getStatus() == Status.STATUS_OK -> read;
+              case MvccAnswer.Read read -> throw unread(read.result().getMessage());
+              case KvAnswer.Failed failed ->
+                  throw failed.code() == FailureCode.FORBIDDEN
+                      ? denied()
+                      : unread(failed.message());
+              case MvccAnswer.Executed _ ->
+                  throw new IllegalStateException("got a command result for a query");
+            });
+  }
+
+  @Override
+  public RuntimeException denied() {
+    return new Refusal(
+        FailureCode.FORBIDDEN,
+        "permission denied: the lease is another user's, or has keys of another user");
+  }
+
+  @Override
+  public RuntimeException tooManyLeases() {
+    return unread("request is too large");
+  }
+
+  private static Refusal unread(String why) {
+    return new Refusal(FailureCode.NO_LEADER, "the lease could not be read: " + why);
+  }
+
+  private MvccAnswer refusal(Throwable error) {
+    Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+    Refusal refusal = cause instanceof Refusal known ? known : unread("internal error");
+    return KvAnswer.Failed.unanswered(
+        group, 0, refusal.code, false, String.valueOf(refusal.getMessage()));
+  }
+
+  private static final class Refusal extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final FailureCode code;
+
+    Refusal(FailureCode code, String message) {
+      super(message, null, false, false);
+      this.code = code;
+    }
+  }
+}
