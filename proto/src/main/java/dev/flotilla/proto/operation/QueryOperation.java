@@ -1,0 +1,87 @@
+package dev.flotilla.proto.operation;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.range.KeyInterval;
+import java.util.List;
+
+/** The operations of a {@link Query}. */
+public enum QueryOperation implements Operation<Query> {
+  GET("get", Levels.V0_1, true) {
+    @Override
+    public ByteString key(Query query) {
+      return query.getGet().getKey();
+    }
+
+    @Override
+    KeyInterval keys(Query query) {
+      return KeyInterval.ofKey(key(query));
+    }
+  },
+
+  LIST("scan", Levels.V0_1, false) {
+    @Override
+    KeyInterval keys(Query query) {
+      ByteString to = query.getList().getTo();
+      return new KeyInterval(query.getList().getFrom(), to.isEmpty() ? null : to);
+    }
+  },
+
+  EVENTS("events", Levels.V0_1, false),
+
+  STATE("state", Levels.V0_1, false),
+
+  /** None, or one of a later version. */
+  UNKNOWN("unknown", Integer.MAX_VALUE, false);
+
+  private final String text;
+  private final int level;
+  private final boolean onKey;
+
+  QueryOperation(String text, int level, boolean onKey) {
+    this.text = text;
+    this.level = level;
+    this.onKey = onKey;
+  }
+
+  public static QueryOperation of(Query query) {
+    return switch (query.getOpCase()) {
+      case GET -> GET;
+      case LIST -> LIST;
+      case EVENTS -> EVENTS;
+      case STATE -> STATE;
+      case OP_NOT_SET -> UNKNOWN;
+    };
+  }
+
+  @Override
+  public String text() {
+    return text;
+  }
+
+  @Override
+  public int level() {
+    return level;
+  }
+
+  @Override
+  public boolean isOnKey() {
+    return onKey;
+  }
+
+  @Override
+  public ByteString key(Query query) {
+    return ByteString.EMPTY;
+  }
+
+  @Override
+  public final List<KeyUse> uses(Query query) {
+    return List.of(new KeyUse(keys(query), true, false));
+  }
+
+  /** The keys that its answer may tell about: all, unless the operation names fewer. */
+  KeyInterval keys(Query query) {
+    return KeyInterval.ALL;
+  }
+}
