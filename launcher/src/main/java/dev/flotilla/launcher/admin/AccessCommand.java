@@ -1,8 +1,9 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.data.ClientOptions;
-import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterOptions;
+import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Table;

@@ -4,7 +4,7 @@ import dev.flotilla.balancer.access.AccessChanges;
 import dev.flotilla.balancer.access.ClusterAccess;
 import dev.flotilla.balancer.access.Tokens;
 import dev.flotilla.client.meta.MetaConnection;
-import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.layout.FileLayout;
 import java.nio.file.Path;

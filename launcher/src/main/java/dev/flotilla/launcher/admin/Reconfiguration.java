@@ -2,7 +2,8 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
-import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;

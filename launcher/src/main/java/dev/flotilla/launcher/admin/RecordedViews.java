@@ -4,7 +4,7 @@ import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.state.StateStore;
-import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.server.layout.FileLayout;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -2,9 +2,10 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.upgrade.UpgradeReport;
-import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.cluster.ClusterUpgrade;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterOptions;
+import dev.flotilla.launcher.connect.ClusterUpgrade;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Table;

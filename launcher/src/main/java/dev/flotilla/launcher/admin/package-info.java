@@ -1,6 +1,4 @@
-/**
- * Commands that show and change the groups of a running cluster, through the nodes' admin services.
- */
+/** Commands that show and change a running cluster: its groups, its users and its certificates. */
 @NullMarked
 package dev.flotilla.launcher.admin;
 

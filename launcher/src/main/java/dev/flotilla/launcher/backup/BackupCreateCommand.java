@@ -2,11 +2,15 @@ package dev.flotilla.launcher.backup;
 
 import dev.flotilla.backup.write.BackupJob;
 import dev.flotilla.backup.write.WriterSession;
+import dev.flotilla.launcher.archive.BackupFailures;
+import dev.flotilla.launcher.archive.OpenArchive;
+import dev.flotilla.launcher.archive.ProgressDisplay;
+import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.launcher.topology.Amounts;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;

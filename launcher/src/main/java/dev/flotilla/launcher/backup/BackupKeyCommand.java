@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.backup;
 
+import dev.flotilla.launcher.archive.BackupFailures;
+import dev.flotilla.launcher.archive.PluginLoader;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.backup;
 
+import dev.flotilla.launcher.archive.OpenArchive;
+import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import picocli.CommandLine.Option;
 

@@ -1,4 +1,4 @@
-/** The command {@code backup}, and the options of every command that names a backup target. */
+/** {@code flotilla backup}. */
 @NullMarked
 package dev.flotilla.launcher.backup;
 

@@ -208,7 +208,7 @@ public final class CertificateFolder {
   }
 
   /** Whether the holder has a replaced certificate that is unrevoked and from a trusted CA. */
-  boolean hasValidPredecessor(String name) throws IOException {
+  public boolean hasValidPredecessor(String name) throws IOException {
     List<X500Principal> trusted =
         authorities().stream().map(X509Certificate::getSubjectX500Principal).toList();
     for (X509Certificate old : predecessors(name)) {

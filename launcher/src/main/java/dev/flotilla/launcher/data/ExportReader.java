@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.TextLines;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.balancer.calls.Durations;
 import dev.flotilla.client.Request;
+import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
 import java.nio.charset.StandardCharsets;

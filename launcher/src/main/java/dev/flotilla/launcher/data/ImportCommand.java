@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.EtcdImport;

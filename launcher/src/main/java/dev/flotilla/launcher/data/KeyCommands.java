@@ -1,10 +1,13 @@
 package dev.flotilla.launcher.data;
 
-import static dev.flotilla.launcher.data.HttpApi.keyPath;
+import static dev.flotilla.launcher.connect.HttpApi.keyPath;
 
-import dev.flotilla.launcher.data.HttpApi.Response;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.connect.HttpApi.Response;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import java.io.PrintStream;

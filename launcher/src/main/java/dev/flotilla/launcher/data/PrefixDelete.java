@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.routing.RangeDelete;
+import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import tools.jackson.databind.JsonNode;
 

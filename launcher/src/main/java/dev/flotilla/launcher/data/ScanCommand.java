@@ -1,7 +1,10 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;

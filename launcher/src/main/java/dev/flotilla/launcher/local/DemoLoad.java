@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -6,19 +6,19 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
-import dev.flotilla.launcher.admin.ClusterTable;
-import dev.flotilla.launcher.admin.StateComparison;
 import dev.flotilla.launcher.chaos.LocalCluster;
-import dev.flotilla.launcher.cluster.ClusterConnection;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
-import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.status.ChangeDisplay;
+import dev.flotilla.launcher.status.ClusterTable;
+import dev.flotilla.launcher.status.GroupTable;
+import dev.flotilla.launcher.status.StateComparison;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.launcher.topology.ChangeDisplay;
-import dev.flotilla.launcher.topology.GroupsCommand;
-import dev.flotilla.launcher.topology.TopologyApi;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
@@ -189,7 +189,7 @@ final class DemoTour {
           "%d slots moved in %d ms. Of %d increments meanwhile %d failed; the counters add up to %d."
               .formatted(slots, millis, result.requests(), result.failed(), result.counted()));
       terminal.line();
-      terminal.line(GroupsCommand.text(terminal, after));
+      terminal.line(GroupTable.text(terminal, after));
       if (result.failed() == 0 && result.counted() != result.requests()) {
         throw CommandFailure.failed("The counters are wrong.", "");
       }

@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.launcher.admin.ClusterTable;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.StartScript;
+import dev.flotilla.launcher.status.ClusterTable;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;

@@ -1,7 +1,6 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.options.SetOption;
-import dev.flotilla.launcher.restore.LocalRestore;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import java.nio.file.Path;

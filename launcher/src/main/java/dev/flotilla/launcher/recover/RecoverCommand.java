@@ -2,22 +2,26 @@ package dev.flotilla.launcher.recover;
 
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.grpc.GrpcRecoveryPorts;
 import dev.flotilla.backup.recover.ArchivedLog;
 import dev.flotilla.backup.recover.GroupRecovery;
 import dev.flotilla.backup.recover.RecoveryPlan;
 import dev.flotilla.backup.recover.RecoveryRefused;
 import dev.flotilla.backup.recover.RecoveryRequest;
 import dev.flotilla.backup.restore.Floor;
-import dev.flotilla.launcher.backup.BackupFailures;
-import dev.flotilla.launcher.backup.OpenArchive;
-import dev.flotilla.launcher.backup.ProgressDisplay;
-import dev.flotilla.launcher.backup.TargetOptions;
-import dev.flotilla.launcher.backup.WorkFolder;
+import dev.flotilla.launcher.archive.BackupFailures;
+import dev.flotilla.launcher.archive.OpenArchive;
+import dev.flotilla.launcher.archive.ProgressDisplay;
+import dev.flotilla.launcher.archive.TargetOptions;
+import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.DurationConverter;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.FileLayout;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -139,7 +143,15 @@ public final class RecoverCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     checkOptions();
-    try (GrpcRecoveryPorts ports = new GrpcRecoveryPorts(cluster.config(), timeout);
+    ClusterConfig file = cluster.config();
+    try (ClusterConnection connection = new ClusterConnection(file, timeout, false);
+        GrpcRecoveryPorts ports =
+            new GrpcRecoveryPorts(
+                FileLayout.of(file),
+                file.grpcAddresses(),
+                connection.admin(),
+                connection.network(),
+                timeout);
         OpenArchive backups = archive == null ? null : target.open(archive);
         WorkFolder work = new WorkFolder(workDirectory);
         RecoveryPlan plan =

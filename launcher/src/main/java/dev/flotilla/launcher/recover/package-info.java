@@ -1,4 +1,4 @@
-/** {@code flotilla recover}: the command and its connections. The module backup decides. */
+/** {@code flotilla recover}. The module backup decides. */
 @NullMarked
 package dev.flotilla.launcher.recover;
 

@@ -4,7 +4,7 @@ import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.restart.RestartPermit;
 import dev.flotilla.control.state.StateStore;
-import dev.flotilla.launcher.cluster.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;

@@ -4,19 +4,21 @@ import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.restore.Rebuild;
 import dev.flotilla.backup.restore.RestoreRefusedException;
+import dev.flotilla.backup.restore.RestoreSource;
 import dev.flotilla.backup.restore.RestoreTarget;
 import dev.flotilla.backup.restore.RestoredCluster;
 import dev.flotilla.backup.seed.FounderException;
 import dev.flotilla.backup.seed.Founders;
 import dev.flotilla.backup.seed.GrpcSeedNode;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.launcher.admin.ClusterOptions;
-import dev.flotilla.launcher.backup.BackupFailures;
-import dev.flotilla.launcher.backup.ProgressDisplay;
-import dev.flotilla.launcher.backup.WorkFolder;
-import dev.flotilla.launcher.cluster.ClusterConnection;
-import dev.flotilla.launcher.cluster.NewCluster;
+import dev.flotilla.launcher.archive.BackupFailures;
+import dev.flotilla.launcher.archive.ProgressDisplay;
+import dev.flotilla.launcher.archive.RestoreOptions;
+import dev.flotilla.launcher.archive.WorkFolder;
 import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.ClusterOptions;
+import dev.flotilla.launcher.connect.NewCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.DurationConverter;
@@ -101,7 +103,7 @@ public final class RestoreCommand implements Callable<Integer> {
       description = "How long to wait for nodes, and then for leaders. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofSeconds(30);
 
-  /** For {@link LocalRestore}, which needs the answer before it has a cluster file. */
+  /** For {@code up --restore}, which needs the answer before it has a cluster file. */
   @Option(names = "--describe", hidden = true)
   private boolean describe;
 
@@ -120,7 +122,7 @@ public final class RestoreCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try {
       if (describe) {
-        try (RestoreSource source = RestoreSource.open(target, restore)) {
+        try (RestoreSource source = restore.open(target)) {
           terminal.line(
               Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
         }
@@ -146,7 +148,7 @@ public final class RestoreCommand implements Callable<Integer> {
   private void run(ClusterConfig config) throws IOException, InterruptedException {
     ClusterState founded = FileLayout.genesis(config).state();
     try (WorkFolder work = new WorkFolder(workDirectory);
-        RestoreSource source = RestoreSource.open(target, restore)) {
+        RestoreSource source = restore.open(target)) {
       Rebuild.requireKeyspaces(source.keyspaces(), founded);
       document.put("cluster", config.clusterId());
       document.put("source", source.description());
@@ -237,8 +239,8 @@ public final class RestoreCommand implements Callable<Integer> {
             new Rebuild.Options(
                 ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
                 source.millis(),
-                restore.floor,
-                restore.shiftTtl,
+                restore.floor(),
+                restore.shiftTtl(),
                 new SecureRandom().nextLong(1, Long.MAX_VALUE)),
             workspace,
             progress);

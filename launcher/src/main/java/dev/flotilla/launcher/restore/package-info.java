@@ -1,4 +1,4 @@
-/** {@code flotilla restore}, and the same for the cluster of {@code flotilla up}. */
+/** {@code flotilla restore}. The module backup builds the new cluster. */
 @NullMarked
 package dev.flotilla.launcher.restore;
 

@@ -2,10 +2,13 @@ package dev.flotilla.launcher.topology;
 
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
-import dev.flotilla.launcher.data.ClientOptions;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.options.ChangeFlags;
+import dev.flotilla.launcher.status.ChangeDisplay;
+import dev.flotilla.launcher.status.GroupTable;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.List;
 import java.util.Objects;
@@ -49,37 +52,8 @@ public final class GroupsCommand implements Callable<Integer> {
   @Command(name = "list", description = "The same as flotilla groups.")
   int list(@Mixin ClientOptions options) {
     Overview overview = new TopologyApi(options.client()).overview();
-    options.print(terminal, overview, text(terminal, overview));
+    options.print(terminal, overview, GroupTable.text(terminal, overview));
     return ExitCode.DONE;
-  }
-
-  /** The table of groups, and what is under way. */
-  public static String text(Terminal terminal, Overview overview) {
-    Table table =
-        new Table(
-            "GROUP", "KIND", "STATE", ">WEIGHT", ">SLOTS", ">KEYS", ">SIZE", "LEADER", "NODES");
-    for (Overview.Group group : overview.groups()) {
-      String slots =
-          group.slots()
-              + (group.slots() == group.wantedSlots() ? "" : " -> " + group.wantedSlots());
-      table.row(
-          group.name(),
-          group.kind(),
-          group.state(),
-          group.weight() == 0 ? "" : group.weight(),
-          group.kind().equals("kv") ? slots : "",
-          group.keys(),
-          Amounts.bytes(group.bytes()),
-          Objects.requireNonNullElse(group.leader(), "-"),
-          String.join(" ", group.nodes()));
-    }
-    return table.text(terminal) + underWay(overview);
-  }
-
-  static String underWay(Overview overview) {
-    return overview.progress().done()
-        ? ""
-        : "%n%nUnder way: %s.".formatted(ChangeDisplay.line(overview.progress()));
   }
 
   @Command(name = "add", description = "Adds a group, or keeps one that is being removed.")

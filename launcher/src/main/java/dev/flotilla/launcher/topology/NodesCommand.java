@@ -3,8 +3,13 @@ package dev.flotilla.launcher.topology;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
-import dev.flotilla.launcher.data.ClientOptions;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.ChangeFlags;
+import dev.flotilla.launcher.status.ChangeDisplay;
+import dev.flotilla.launcher.status.GroupTable;
+import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.Optional;
@@ -72,7 +77,7 @@ public final class NodesCommand implements Callable<Integer> {
           String.join(" ", node.groups()));
     }
     options.print(
-        terminal, overview, table.text(terminal) + reasons + GroupsCommand.underWay(overview));
+        terminal, overview, table.text(terminal) + reasons + GroupTable.underWay(overview));
     return ExitCode.DONE;
   }
 

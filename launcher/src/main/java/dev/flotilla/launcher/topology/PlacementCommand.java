@@ -1,9 +1,11 @@
 package dev.flotilla.launcher.topology;
 
 import dev.flotilla.control.operations.PlacementReport;
-import dev.flotilla.launcher.data.ClientOptions;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

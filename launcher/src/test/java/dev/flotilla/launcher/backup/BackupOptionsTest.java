@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.plugin.S3Settings;
 import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.launcher.archive.ProgressDisplay;
+import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import java.nio.file.Path;

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AddMember;

@@ -48,7 +48,7 @@ public final class FakeBalancer implements AutoCloseable {
   public boolean ready = true;
 
   /** The token that requests need; empty = none. */
-  String token = "";
+  public String token = "";
 
   private final Deque<Scripted> scripted = new ArrayDeque<>();
   private final HttpServer server;
@@ -86,7 +86,7 @@ public final class FakeBalancer implements AutoCloseable {
   }
 
   /** The next request of this method is answered so, and does nothing. */
-  void answerNext(String method, int status, String body) {
+  public void answerNext(String method, int status, String body) {
     scripted.add(new Scripted(method, status, body));
   }
 

@@ -22,7 +22,7 @@ import dev.flotilla.client.Watch;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.shedlock.FlotillaLockProvider;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.ExitCode;
 import java.io.IOException;
 import java.net.URI;

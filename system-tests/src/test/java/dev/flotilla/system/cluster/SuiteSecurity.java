@@ -7,7 +7,7 @@ import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
-import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.server.config.ClusterConfig;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Keyspace;
-import dev.flotilla.launcher.data.HttpApi;
+import dev.flotilla.launcher.connect.HttpApi;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

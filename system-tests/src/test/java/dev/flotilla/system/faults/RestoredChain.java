@@ -11,7 +11,7 @@ import dev.flotilla.backup.restore.RestoredCluster;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
-import dev.flotilla.launcher.backup.WorkFolder;
+import dev.flotilla.launcher.archive.WorkFolder;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.kv.v1.Get;

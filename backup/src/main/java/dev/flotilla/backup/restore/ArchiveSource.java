@@ -1,0 +1,86 @@
+package dev.flotilla.backup.restore;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.ReplayedGroups;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.proto.archive.v1.GroupBackup;
+import dev.flotilla.proto.client.v1.GroupKind;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** One point of a backup target. */
+public final class ArchiveSource implements RestoreSource {
+  private final Archive archive;
+  private final Runnable release;
+  private final RestorePoint point;
+  private @Nullable ReplayedGroups replayed;
+
+  private ArchiveSource(Archive archive, Runnable release, RestorePoint point) {
+    this.archive = archive;
+    this.release = release;
+    this.point = point;
+  }
+
+  /**
+   * Finds the point without reading its data.
+   *
+   * @param release closes the archive's target; runs when the source is closed, or if this fails
+   */
+  public static ArchiveSource open(
+      Archive archive, Runnable release, RestoreGoal goal, @Nullable String generation)
+      throws IOException {
+    try {
+      return new ArchiveSource(archive, release, archive.choose(goal, generation));
+    } catch (IOException | RuntimeException e) {
+      release.run();
+      throw e;
+    }
+  }
+
+  @Override
+  public String description() {
+    return "%s %s of the cluster %s"
+        .formatted(
+            point.consistent() ? "the cut" : "the end of the log after the cut",
+            Instant.ofEpochMilli(millis()),
+            cluster());
+  }
+
+  @Override
+  public String cluster() {
+    return point.backup().getCluster();
+  }
+
+  @Override
+  public long millis() {
+    return point.cut().getMillis();
+  }
+
+  @Override
+  public List<String> keyspaces() {
+    return point.groups().stream()
+        .filter(group -> group.getKind() == GroupKind.GROUP_KIND_MVCC)
+        .map(GroupBackup::getName)
+        .toList();
+  }
+
+  @Override
+  public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
+    replayed = ReplayedGroups.of(archive, point, workspace, progress);
+    return replayed.all();
+  }
+
+  @Override
+  public void close() {
+    if (replayed != null) {
+      replayed.close();
+    }
+    release.run();
+  }
+}

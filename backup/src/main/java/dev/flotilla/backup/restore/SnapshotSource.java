@@ -1,0 +1,120 @@
+package dev.flotilla.backup.restore;
+
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.control.source.EtcdSnapshotFile;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.source.v1.EtcdSnapshotHeader;
+import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.DiskFile;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The file of {@code etcdctl snapshot save}, which has one keyspace and no users. */
+public final class SnapshotSource implements RestoreSource {
+  private final Path file;
+  private final EtcdSnapshotHeader header;
+  private @Nullable Replay replay;
+
+  public SnapshotSource(Path file) throws IOException {
+    this.file = file;
+    try (InputStream in = open()) {
+      header = EtcdSnapshotFile.readHeader(in);
+    } catch (IOException e) {
+      throw named(e);
+    }
+  }
+
+  private InputStream open() throws IOException {
+    return new BufferedInputStream(Files.newInputStream(file));
+  }
+
+  private IOException named(IOException problem) {
+    String text = String.valueOf(problem.getMessage());
+    return new IOException(
+        file + (text.matches("(is|has) .*") ? " " + text : " cannot be unpacked: " + problem),
+        problem);
+  }
+
+  @Override
+  public String description() {
+    return "the snapshot %s of the keyspace %s of the cluster %s"
+        .formatted(Instant.ofEpochMilli(millis()), header.getGroupName(), cluster());
+  }
+
+  @Override
+  public String cluster() {
+    return header.getCluster();
+  }
+
+  @Override
+  public long millis() {
+    return header.getTakenMillis();
+  }
+
+  @Override
+  public List<String> keyspaces() {
+    return List.of(header.getGroupName());
+  }
+
+  @Override
+  public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
+    String folder = workspace.emptyFolder("download");
+    progress.begin("reading the snapshot", Files.size(file));
+    try (InputStream in = open()) {
+      EtcdSnapshotFile.unpack(
+          in,
+          name ->
+              writing(
+                  workspace.disk().open(folder + "/" + name, Disk.OpenMode.CREATE_NEW), progress));
+    } catch (IOException e) {
+      throw named(e);
+    }
+    progress.end();
+    Replay keyspace = new Replay(workspace, 1, header.getGroupName(), GroupKind.GROUP_KIND_MVCC);
+    replay = keyspace;
+    keyspace.install(folder);
+    keyspace.requirePosition(header.getCheckpoint().getIndex(), header.getCheckpoint().getTerm());
+    keyspace.requireHash(header.getCheckpoint().getStateHash());
+    return List.of(keyspace);
+  }
+
+  private static OutputStream writing(DiskFile into, ProgressMeter progress) {
+    return new OutputStream() {
+      private long position;
+
+      @Override
+      public void write(int one) throws IOException {
+        write(new byte[] {(byte) one}, 0, 1);
+      }
+
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        into.write(position, ByteBuffer.wrap(bytes, offset, length));
+        position += length;
+        progress.advance(length);
+      }
+
+      @Override
+      public void close() throws IOException {
+        into.close();
+      }
+    };
+  }
+
+  @Override
+  public void close() {
+    if (replay != null) {
+      replay.close();
+    }
+  }
+}

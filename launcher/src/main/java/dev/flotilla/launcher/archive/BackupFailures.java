@@ -1,0 +1,32 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import java.io.IOException;
+import java.util.Objects;
+
+/** Turns trouble with a target or with the cluster into a command's message and exit code. */
+public final class BackupFailures {
+  private BackupFailures() {}
+
+  public static CommandFailure of(IOException failure) {
+    String text = sentence(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+    return switch (failure) {
+      case SourceException cluster when cluster.reason() == SourceException.Reason.UNAVAILABLE ->
+          new CommandFailure(ExitCode.NO_QUORUM, text, "See flotilla status.", failure);
+      case ArchiveException object when object.concernsOneObject() ->
+          CommandFailure.failed(text, "flotilla backup verify names all damage.", failure);
+      default -> CommandFailure.failed(text, "", failure);
+    };
+  }
+
+  /** Only a lower-case word is capitalized, so that a path or an object's name stays as it is. */
+  static String sentence(String text) {
+    String ended = text.endsWith(".") ? text : text + ".";
+    return ended.matches("(?s)(cannot|wrong|the|several|there|another|no|a) .*")
+        ? Character.toUpperCase(ended.charAt(0)) + ended.substring(1)
+        : ended;
+  }
+}

@@ -1,0 +1,51 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.Encryption;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.storage.Target;
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+
+/** A target with its key, and the threads that move its objects. */
+public final class OpenArchive implements AutoCloseable {
+  /** Each thread holds a few copies of an object of about 8 MiB. */
+  private static final int THREADS = 4;
+
+  private final Target target;
+  private final ExecutorService threads =
+      Executors.newFixedThreadPool(
+          THREADS, Thread.ofPlatform().daemon().name("backup-", 1).factory());
+  private final Archive archive;
+
+  OpenArchive(Target target, @Nullable Encryption encryption) {
+    this.target = target;
+    archive = new Archive(new ObjectStore(target, encryption), new ParallelWork(threads, THREADS));
+  }
+
+  public Archive archive() {
+    return archive;
+  }
+
+  /** Like {@link Archive#generations(String)}, but an empty target is most likely a wrong path. */
+  public List<Generation> generations(@Nullable String only) throws ArchiveException {
+    List<Generation> generations = archive.generations(only);
+    if (generations.isEmpty()) {
+      throw CommandFailure.notFound(
+          target.location() + " has no backup.", "Take one with flotilla backup create.");
+    }
+    return generations;
+  }
+
+  @Override
+  public void close() {
+    threads.shutdown();
+    target.close();
+  }
+}

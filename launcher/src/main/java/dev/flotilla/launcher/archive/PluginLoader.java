@@ -1,0 +1,48 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.backup.plugin.BackupPlugins;
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.ServiceLoader;
+
+/** Loads S3 and encryption from their folder of jars, which is on no class path. */
+public final class PluginLoader {
+  /** The start script sets it to the folder. */
+  private static final String FOLDER_PROPERTY = "flotilla.backupPlugins";
+
+  private PluginLoader() {}
+
+  public static BackupPlugins load() {
+    return load(Path.of(System.getProperty(FOLDER_PROPERTY, "lib/backup")));
+  }
+
+  private static BackupPlugins load(Path folder) {
+    List<URL> jars = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.jar")) {
+      for (Path jar : files) {
+        jars.add(jar.toUri().toURL());
+      }
+    } catch (IOException e) {
+      throw absent(folder);
+    }
+    // It stays open until the command exits.
+    ClassLoader loader =
+        new URLClassLoader(jars.toArray(URL[]::new), BackupPlugins.class.getClassLoader());
+    return ServiceLoader.load(BackupPlugins.class, loader)
+        .findFirst()
+        .orElseThrow(() -> absent(folder));
+  }
+
+  private static CommandFailure absent(Path folder) {
+    return CommandFailure.badConfiguration(
+        "The libraries for S3 and encryption are not in " + folder + ".",
+        "Install them as docs/deploy.md says.");
+  }
+}

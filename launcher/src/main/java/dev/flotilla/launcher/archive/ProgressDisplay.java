@@ -1,0 +1,61 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Shows a long step's bytes and time left. A terminal gets one line that changes. Otherwise
+ * standard error gets a line every ten seconds, so a short step prints nothing.
+ */
+public final class ProgressDisplay {
+  private static final long LOG_EVERY_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final Terminal terminal;
+  private final LongSupplier nanoTime;
+  private long loggedNanos;
+
+  private ProgressDisplay(Terminal terminal, LongSupplier nanoTime) {
+    this.terminal = terminal;
+    this.nanoTime = nanoTime;
+    loggedNanos = nanoTime.getAsLong();
+  }
+
+  public static ProgressMeter meter(Terminal terminal) {
+    return meter(terminal, System::nanoTime);
+  }
+
+  public static ProgressMeter meter(Terminal terminal, LongSupplier nanoTime) {
+    return new ProgressMeter(nanoTime, new ProgressDisplay(terminal, nanoTime)::show);
+  }
+
+  private void show(ProgressMeter.Report report) {
+    long now = nanoTime.getAsLong();
+    if (terminal.isInteractive()) {
+      terminal.progress(text(report));
+    } else if (report.doneBytes() == 0) {
+      loggedNanos = now;
+    } else if (now - loggedNanos >= LOG_EVERY_NANOS) {
+      loggedNanos = now;
+      terminal.problem(text(report));
+    }
+  }
+
+  private static String text(ProgressMeter.Report report) {
+    String bytes = Amounts.bytes(report.doneBytes());
+    if (report.totalBytes() > 0) {
+      bytes += " of " + Amounts.bytes(report.totalBytes());
+    } else if (report.doneBytes() == 0) {
+      return report.step();
+    }
+    return report.step()
+        + ": "
+        + bytes
+        + report
+            .timeLeft()
+            .map(left -> ", " + Amounts.seconds(Math.ceilDiv(left.toMillis(), 1000)) + " left")
+            .orElse("");
+  }
+}

@@ -1,0 +1,101 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.restore.ArchiveSource;
+import dev.flotilla.backup.restore.Floor;
+import dev.flotilla.backup.restore.RestoreSource;
+import dev.flotilla.backup.restore.SnapshotSource;
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** What to restore from a target, and how. */
+public final class RestoreOptions {
+  @Option(
+      names = "--to",
+      paramLabel = "TIME|BACKUP|end",
+      description =
+          "The newest cut at or before a time such as 2026-03-01T14:04:00Z, one backup, or all that was archived. Default: the newest cut.")
+  private @Nullable String to;
+
+  @Option(
+      names = "--generation",
+      paramLabel = "NAME",
+      description = "Which generation in the target, if several have the point.")
+  private @Nullable String generation;
+
+  @Option(
+      names = "--shift-ttl",
+      description = "Keys keep the time to live that they had left, instead of their deadline.")
+  private boolean shiftTtl;
+
+  @Option(
+      names = "--floor",
+      paramLabel = "NUMBER",
+      description =
+          "Revisions continue at this number or above. Needed only if lost writes had revisions above the microseconds since 1970.")
+  private long floor;
+
+  @Mixin private TargetOptions target = new TargetOptions();
+
+  public boolean shiftTtl() {
+    return shiftTtl;
+  }
+
+  public long floor() {
+    return floor;
+  }
+
+  /**
+   * Finds the point without reading its data.
+   *
+   * @throws CommandFailure when an option is invalid
+   */
+  public RestoreSource open(String location) throws IOException {
+    RestoreGoal goal = goal();
+    if (location.isBlank() || !Files.isRegularFile(Path.of(location))) {
+      OpenArchive open = target.open(location);
+      return ArchiveSource.open(open.archive(), open::close, goal, generation);
+    }
+    if (to != null || generation != null) {
+      throw CommandFailure.usage(
+          location + " is one snapshot, so --to and --generation have nothing to choose.", "");
+    }
+    return new SnapshotSource(Path.of(location));
+  }
+
+  private RestoreGoal goal() {
+    if (floor < 0 || floor >= Floor.LIMIT) {
+      throw CommandFailure.usage("--floor must be from 0 to " + (Floor.LIMIT - 1) + ".", "");
+    }
+    try {
+      return to == null ? new RestoreGoal.NewestCut() : RestoreGoal.parse(to);
+    } catch (IllegalArgumentException e) {
+      throw CommandFailure.usage("--to: " + e.getMessage() + ".", "");
+    }
+  }
+
+  /** The options as they were given, for a command that this one starts. */
+  public List<String> arguments() {
+    List<String> arguments = new ArrayList<>(target.arguments());
+    if (to != null) {
+      arguments.add("--to=" + to);
+    }
+    if (generation != null) {
+      arguments.add("--generation=" + generation);
+    }
+    if (shiftTtl) {
+      arguments.add("--shift-ttl");
+    }
+    if (floor != 0) {
+      arguments.add("--floor=" + floor);
+    }
+    return arguments;
+  }
+}

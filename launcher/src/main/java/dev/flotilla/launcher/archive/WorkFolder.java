@@ -1,0 +1,102 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.kv.engine.RocksDbLibrary;
+import dev.flotilla.kv.engine.RocksDbResources;
+import dev.flotilla.raft.env.DirectoryInUseException;
+import dev.flotilla.raft.env.DirectoryLock;
+import dev.flotilla.raft.env.DiskFiles;
+import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.server.node.LogFiles;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A private folder in which a command replays and builds states. Closing deletes it. The next
+ * command deletes one that a killed command has left.
+ */
+public final class WorkFolder implements AutoCloseable {
+  private static final String PREFIX = "flotilla-work-";
+  private static final String STATES = "states";
+
+  private final Path path;
+  private final DirectoryLock lock;
+  private final RocksDbResources resources;
+  private final Workspace workspace;
+
+  /**
+   * @param parent null for the system's temporary folder
+   */
+  public WorkFolder(@Nullable Path parent) throws IOException {
+    LogFiles.printOnlyWarnings();
+    Path home = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
+    Files.createDirectories(home);
+    path = Files.createTempDirectory(home.toAbsolutePath(), PREFIX);
+    lock = DirectoryLock.acquire(path);
+    try {
+      NioDisk disk = new NioDisk(Files.createDirectory(path.resolve(STATES)));
+      deleteAbandoned();
+      List<Path> libraries = new ArrayList<>(List.of(path.resolve("native")));
+      String installed = System.getProperty("flotilla.native");
+      if (installed != null) {
+        libraries.addFirst(Path.of(installed));
+      }
+      RocksDbLibrary.load(libraries);
+      resources = new RocksDbResources();
+      workspace = Workspace.onRocksDb(disk, resources);
+    } catch (IOException | RuntimeException e) {
+      DiskFiles.closeAfter(e, this::delete);
+      throw e;
+    }
+  }
+
+  private void deleteAbandoned() throws IOException {
+    try (DirectoryStream<Path> siblings =
+        Files.newDirectoryStream(path.resolveSibling(""), PREFIX + "[0-9]*")) {
+      for (Path sibling : siblings) {
+        // Its owner makes the inner folder only once it has the lock.
+        if (Files.isDirectory(sibling, LinkOption.NOFOLLOW_LINKS)
+            && Files.isDirectory(sibling.resolve(STATES))
+            && Files.getOwner(sibling, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(path))) {
+          deleteUnlessLocked(sibling);
+        }
+      }
+    }
+  }
+
+  private static void deleteUnlessLocked(Path folder) throws IOException {
+    try (DirectoryLock _ = DirectoryLock.acquire(folder)) {
+      FileTree.delete(folder);
+    } catch (DirectoryInUseException _) {
+      // Its command still runs.
+    }
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  public Workspace workspace() {
+    return workspace;
+  }
+
+  /** All engines of the workspace must be closed. */
+  @Override
+  public void close() throws IOException {
+    resources.close();
+    delete();
+  }
+
+  private void delete() throws IOException {
+    try (lock) {
+      FileTree.delete(path);
+    }
+  }
+}

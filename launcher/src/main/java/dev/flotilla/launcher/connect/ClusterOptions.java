@@ -1,0 +1,46 @@
+package dev.flotilla.launcher.connect;
+
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.time.Duration;
+import picocli.CommandLine.Mixin;
+
+/** Options of commands that contact the nodes directly. */
+public final class ClusterOptions {
+  @Mixin private ClusterOption cluster = new ClusterOption();
+
+  @Mixin private OutputOption output = new OutputOption();
+
+  public ClusterOption cluster() {
+    return cluster;
+  }
+
+  public boolean json() {
+    return output.json();
+  }
+
+  public void print(Terminal terminal, Object document, String... text) {
+    output.print(terminal, document, text);
+  }
+
+  /**
+   * Connects to the cluster's nodes.
+   *
+   * @param timeout time limit for one {@link ClusterConnection#fetchView}
+   * @throws CommandFailure when no cluster runs from the data directory
+   */
+  public ClusterConnection connect(Duration timeout, boolean stateHash) {
+    ClusterConnection connection = new ClusterConnection(cluster.config(), timeout, stateHash);
+    if (cluster.file().isEmpty()
+        && ProcessFile.read(cluster.directory()).isEmpty()
+        && connection.fetchView().nodes().stream().noneMatch(ClusterView.Node::answers)) {
+      connection.close();
+      throw cluster.noCluster();
+    }
+    return connection;
+  }
+}

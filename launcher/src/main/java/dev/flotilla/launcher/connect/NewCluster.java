@@ -1,0 +1,130 @@
+package dev.flotilla.launcher.connect;
+
+import dev.flotilla.client.discovery.LayoutSources;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.Group;
+import dev.flotilla.server.layout.FileLayout;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * What {@code init} and {@code restore} wait for and check, before and after they found the groups
+ * of a cluster file.
+ *
+ * @param timeout for each wait
+ * @param clusterArgument to append to suggested commands
+ */
+public record NewCluster(
+    ClusterConfig config,
+    ClusterConnection cluster,
+    Terminal terminal,
+    Duration timeout,
+    String clusterArgument) {
+
+  private static final long PAUSE_MILLIS = 100;
+  private static final String SAME_FILE_ADVICE = "Give all nodes the same cluster file.";
+
+  /**
+   * Waits until all nodes answer, or until those that do make the others needless.
+   *
+   * @param command its name, for the error
+   * @return the last view
+   */
+  public ClusterView awaitNodes(String command, Predicate<ClusterView> isEnough)
+      throws InterruptedException {
+    ClusterView last =
+        Poller.SYSTEM.poll(
+            cluster::fetchView,
+            view -> noneLeft("waiting for ", missing(view)) || isEnough.test(view),
+            timeout,
+            PAUSE_MILLIS);
+    List<String> missing = missing(last);
+    if (!missing.isEmpty() && !isEnough.test(last)) {
+      throw CommandFailure.noQuorum(
+          "Nothing was changed: %s needs all nodes running, and there is no answer from %s."
+              .formatted(command, String.join(", ", missing)),
+          "Start them with: flotilla node NAME%s; then try again.".formatted(clusterArgument));
+    }
+    return last;
+  }
+
+  /** Returns the groups that still have no leader after the timeout. */
+  public List<String> awaitLeaders() throws InterruptedException {
+    return Poller.SYSTEM.poll(
+        () -> leaderless(cluster.config(), cluster.fetchView()),
+        groups -> noneLeft("waiting for leaders of ", groups),
+        timeout,
+        PAUSE_MILLIS);
+  }
+
+  /** Shows the remaining names as progress, and returns whether none remain. */
+  private boolean noneLeft(String prefix, List<String> names) {
+    terminal.progress(prefix + String.join(", ", names));
+    return names.isEmpty();
+  }
+
+  private static List<String> leaderless(ClusterConfig current, ClusterView view) {
+    return current.groups().stream()
+        .filter(group -> view.group(group.id()).filter(ClusterView.Group::takesWrites).isEmpty())
+        .map(Group::name)
+        .toList();
+  }
+
+  private List<String> missing(ClusterView view) {
+    return config.nodes().stream()
+        .filter(node -> view.node(node.id()).filter(ClusterView.Node::answers).isEmpty())
+        .map(node -> node.name() + " (" + node.grpc().advertise() + ")")
+        .toList();
+  }
+
+  /** With different cluster files, two nodes could found the same group independently. */
+  public void requireSameClusterFile() {
+    Layout ours = FileLayout.of(config);
+    List<String> addresses = List.copyOf(config.grpcAddresses().values());
+    try (LayoutSources sources = new LayoutSources(addresses, cluster.network(), null)) {
+      for (int i = 0; i < addresses.size(); i++) {
+        Layout theirs = Layout.of(sources.all().get(i).ask(timeout).join());
+        String node = config.nodes().get(i).name() + " (" + addresses.get(i) + ")";
+        if (!theirs.clusterId().equals(ours.clusterId())) {
+          throw refused(
+              "%s belongs to the cluster %s, not to %s."
+                  .formatted(node, theirs.clusterId(), ours.clusterId()),
+              SAME_FILE_ADVICE);
+        }
+        if (!theirs.slots().owners().equals(ours.slots().owners())
+            || !placement(theirs).equals(placement(ours))) {
+          throw refused(
+              node + " runs with another cluster file: the groups or their members differ.",
+              SAME_FILE_ADVICE);
+        }
+      }
+    } catch (CompletionException e) {
+      throw CommandFailure.noQuorum(
+          "Nothing was changed: a node stopped answering (" + e.getMessage() + ").", "Try again.");
+    }
+  }
+
+  /** The groups and the ids of their members. Addresses may differ between cluster files. */
+  private static Set<List<Object>> placement(Layout layout) {
+    return layout.groups().stream()
+        .map(group -> {
+          List<Integer> nodes = group.members().stream().map(GroupView.Member::node).toList();
+          return List.<Object>of(group.id(), group.name(), group.kind(), nodes);
+        })
+        .collect(Collectors.toSet());
+  }
+
+  public static CommandFailure refused(String why, String advice) {
+    return CommandFailure.badConfiguration("Nothing was changed: " + why, advice);
+  }
+}

@@ -1,0 +1,77 @@
+package dev.flotilla.launcher.connect;
+
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.launcher.cluster.HttpProbe;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.CurrentLayout;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Whether a cluster is ready: every group takes writes and the balancer answers. The group {@code
+ * meta} does not count, because data is served without it.
+ *
+ * @param missing the groups, or the balancer, that are not ready
+ */
+public record Readiness(ClusterView view, List<String> missing) {
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+  private static final long PAUSE_MILLIS = 50;
+
+  public boolean serves() {
+    return missing.isEmpty();
+  }
+
+  /** What keeps the cluster from being ready, as in {@code g1: 1 of 3 voters answers; start n2}. */
+  public String notReadyReason() {
+    List<String> findings =
+        view.diagnosis().findings().stream()
+            .filter(finding -> finding.severity() == Severity.BAD)
+            .map(Finding::text)
+            .toList();
+    return findings.isEmpty()
+        ? "no answer from " + String.join(", ", missing)
+        : String.join(". ", findings);
+  }
+
+  /**
+   * Polls until the cluster is ready, the timeout expires, or the wait is cancelled.
+   *
+   * @param cancelled checked between polls
+   * @param progress receives a text that names what is missing
+   */
+  public static Readiness await(
+      ClusterConfig config, Duration timeout, BooleanSupplier cancelled, Consumer<String> progress)
+      throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
+      cluster.startFrom(CurrentLayout.lastKnown(config));
+      while (true) {
+        Readiness found = of(cluster.config(), cluster.fetchView());
+        if (found.serves() || cancelled.getAsBoolean() || System.nanoTime() - deadline >= 0) {
+          return found;
+        }
+        progress.accept("waiting for " + String.join(", ", found.missing));
+        Thread.sleep(PAUSE_MILLIS);
+      }
+    }
+  }
+
+  private static Readiness of(ClusterConfig config, ClusterView view) {
+    List<String> missing = new ArrayList<>();
+    for (ClusterConfig.Group group : config.groups()) {
+      if (!group.isMeta()
+          && !view.group(group.id()).map(ClusterView.Group::takesWrites).orElse(false)) {
+        missing.add(group.name());
+      }
+    }
+    if (missing.isEmpty() && !HttpProbe.isReady(config.balancer().advertise().toString())) {
+      missing.add("the balancer");
+    }
+    return new Readiness(view, missing);
+  }
+}

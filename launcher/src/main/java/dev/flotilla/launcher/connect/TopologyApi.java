@@ -1,0 +1,112 @@
+package dev.flotilla.launcher.connect;
+
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.ChangeResult;
+import dev.flotilla.control.operations.NewGroup;
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.server.json.Json;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DeserializationFeature;
+
+/** {@code /api/groups}, {@code /api/nodes} and {@code /api/placement} of a balancer. */
+public final class TopologyApi {
+  private static final String GROUPS = "/api/groups";
+  private static final String NODES = "/api/nodes";
+  private static final String PLACEMENT = "/api/placement";
+
+  private final HttpApi http;
+
+  public TopologyApi(HttpApi http) {
+    this.http = http;
+  }
+
+  public Overview overview() {
+    return read(http.send("GET", GROUPS), Overview.class);
+  }
+
+  public ChangeResult addGroup(NewGroup group, ChangeOptions options) {
+    Map<String, @Nullable Object> body =
+        Json.object("name", group.name(), "kind", group.kind(), "nodes", group.nodes());
+    if (group.weight() != 0) {
+      body.put("weight", group.weight());
+    }
+    return read(http.post(GROUPS + query(options), body), ChangeResult.class);
+  }
+
+  public ChangeResult removeGroup(String name, boolean deleteData, ChangeOptions options) {
+    String path = path(GROUPS, name) + query(options) + "&delete-data=" + deleteData;
+    return read(http.send("DELETE", path), ChangeResult.class);
+  }
+
+  public ChangeResult setWeight(String name, int weight, ChangeOptions options) {
+    String path = path(GROUPS, name) + "/weight" + query(options);
+    return read(http.put(path, Json.object("weight", weight)), ChangeResult.class);
+  }
+
+  public ChangeResult removeNode(String name, ChangeOptions options) {
+    return read(http.send("DELETE", path(NODES, name) + query(options)), ChangeResult.class);
+  }
+
+  public ChangeResult resumeNode(String name, ChangeOptions options) {
+    return read(
+        http.send("POST", path(NODES, name) + "/resume" + query(options)), ChangeResult.class);
+  }
+
+  public ChangeResult pauseNode(String name, ChangeOptions options) {
+    return read(
+        http.send("POST", path(NODES, name) + "/pause" + query(options)), ChangeResult.class);
+  }
+
+  public PlacementReport placement() {
+    return read(http.send("GET", PLACEMENT), PlacementReport.class);
+  }
+
+  public PlacementReport pausePlacement(boolean paused, boolean dryRun) {
+    String path = PLACEMENT + (paused ? "/pause" : "/resume") + "?dry-run=" + dryRun;
+    return read(http.send("POST", path), PlacementReport.class);
+  }
+
+  public PlacementReport setPlacement(Map<String, String> settings, boolean dryRun) {
+    return read(http.post(PLACEMENT + "?dry-run=" + dryRun, settings), PlacementReport.class);
+  }
+
+  public PlacementReport pinGroup(String name, boolean pinned, boolean dryRun) {
+    String path = path(PLACEMENT + "/pinned", name) + "?dry-run=" + dryRun;
+    return read(http.send(pinned ? "PUT" : "DELETE", path), PlacementReport.class);
+  }
+
+  private static String path(String collection, String name) {
+    if (name.isEmpty() || name.startsWith(".")) {
+      throw CommandFailure.usage("A name begins with a letter or digit.", "");
+    }
+    return collection + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  private static String query(ChangeOptions options) {
+    return "?dry-run=" + options.dryRun() + "&force=" + options.force();
+  }
+
+  private static <T> T read(HttpApi.Response response, Class<T> type) {
+    String detail = response.detail();
+    return switch (response.status()) {
+      case 200 ->
+          Json.MAPPER
+              .readerFor(type)
+              .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+              .readValue(response.body());
+      case 400 -> throw CommandFailure.usage(detail, "");
+      case 401 -> throw CommandFailure.failed(detail, HttpApi.LOG_IN);
+      case 404 -> throw CommandFailure.notFound(detail, "");
+      case 409 -> throw CommandFailure.failed(detail, "Nothing was changed.");
+      case 503, 504 ->
+          throw CommandFailure.noQuorum(
+              detail, "See flotilla status. The command is safe to repeat.");
+      default -> throw CommandFailure.failed(detail, "");
+    };
+  }
+}

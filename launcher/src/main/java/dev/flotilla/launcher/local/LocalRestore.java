@@ -1,0 +1,146 @@
+package dev.flotilla.launcher.local;
+
+import dev.flotilla.launcher.archive.RestoreOptions;
+import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.StartScript;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.server.json.Json;
+import java.io.File;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * {@code flotilla up --restore}. It runs {@code flotilla restore} as a process of its own, so that
+ * the JVM of the nodes loads neither the S3 nor the encryption library.
+ */
+final class LocalRestore {
+  private static final long POLL_MILLIS = 100;
+  private static final int MAX_ANSWER_BYTES = 1 << 20;
+
+  @Option(
+      names = "--restore",
+      paramLabel = "TARGET",
+      description =
+          "Starts a new cluster from a backup: a folder, s3://BUCKET/PREFIX, or the file of etcdctl snapshot save. The data directory must be empty.")
+  private @Nullable String target;
+
+  @Mixin private RestoreOptions options = new RestoreOptions();
+
+  boolean isWanted() {
+    return target != null;
+  }
+
+  /**
+   * Checks the options, the directory and the backup, and changes nothing.
+   *
+   * @param fresh whether the directory's data is about to be deleted
+   * @return what the new cluster needs; null without {@code --restore}
+   */
+  DataDirectory.@Nullable Restoring check(DataDirectory directory, boolean fresh)
+      throws IOException, InterruptedException {
+    boolean interrupted = directory.isRestoring();
+    boolean hasCluster = Files.exists(directory.configFile());
+    if (target == null) {
+      if (!options.arguments().isEmpty()) {
+        throw CommandFailure.usage(
+            options.arguments().getFirst().replaceFirst("=.*", "") + " needs --restore.", "");
+      }
+      if (interrupted && hasCluster && !fresh) {
+        throw CommandFailure.badConfiguration(
+            "A restore into " + directory.path() + " has not finished.",
+            "Repeat it with --restore, or start an empty cluster with --fresh.");
+      }
+      return null;
+    }
+    if (hasCluster && !interrupted && !fresh) {
+      throw CommandFailure.badConfiguration(
+          "Nothing was changed: %s is not empty, but holds a cluster.".formatted(directory.path()),
+          "Start that one without --restore, choose another --data-dir, or delete it with --fresh.");
+    }
+    return describe();
+  }
+
+  private DataDirectory.Restoring describe() throws IOException, InterruptedException {
+    Process process = command("--describe", "--output=json").start();
+    String answer =
+        new String(process.getInputStream().readNBytes(MAX_ANSWER_BYTES), StandardCharsets.UTF_8);
+    int status = process.waitFor();
+    String last = answer.lines().reduce((_, line) -> line).orElse("");
+    JsonNode document =
+        Json.parseObject(last.getBytes(StandardCharsets.UTF_8))
+            .orElseGet(Json.MAPPER::createObjectNode);
+    if (status != ExitCode.DONE) {
+      throw new CommandFailure(
+          status,
+          document.path("error").asString(answer.strip()),
+          document.path("advice").asString(""));
+    }
+    return new DataDirectory.Restoring(
+        document.path("cluster").asString(),
+        document.path("keyspaces").valueStream().map(JsonNode::asString).toList());
+  }
+
+  /**
+   * Restores into the nodes, which are starting.
+   *
+   * @param quiet whether only problems are printed
+   * @return false when it was cancelled
+   */
+  boolean run(DataDirectory directory, Terminal terminal, boolean quiet, BooleanSupplier cancelled)
+      throws IOException, InterruptedException {
+    terminal.progress("");
+    Process process =
+        command(
+                "--cluster=" + directory.configFile(),
+                "--work-dir=" + directory.restoreFolder(),
+                "--pending-file=" + directory.restoreMarker(),
+                "--timeout=3m",
+                "--open") // as every new cluster of flotilla up is
+            .redirectErrorStream(false)
+            .redirectError(Redirect.INHERIT)
+            .redirectOutput(quiet ? Redirect.DISCARD : Redirect.INHERIT)
+            .start();
+    try {
+      while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+        if (cancelled.getAsBoolean()) {
+          return false;
+        }
+      }
+    } finally {
+      process.destroyForcibly();
+    }
+    if (process.exitValue() == ExitCode.DONE) {
+      FileTree.delete(directory.restoreFolder());
+      return true;
+    }
+    if (cancelled.getAsBoolean()) {
+      return false;
+    }
+    throw new CommandFailure(
+        process.exitValue(),
+        "The restore " + ExitCode.describe(process.exitValue()) + ".",
+        "Repeat the command to try again.");
+  }
+
+  private ProcessBuilder command(String... more) {
+    List<String> command =
+        new ArrayList<>(List.of(StartScript.require(StartScript.path(), "--restore"), "restore"));
+    command.addAll(options.arguments());
+    command.addAll(List.of(more));
+    command.addAll(List.of("--", String.valueOf(target)));
+    return StartScript.process(command).redirectInput(new File("/dev/null"));
+  }
+}

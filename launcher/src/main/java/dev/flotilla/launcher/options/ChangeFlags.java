@@ -1,0 +1,24 @@
+package dev.flotilla.launcher.options;
+
+import dev.flotilla.control.operations.ChangeOptions;
+import picocli.CommandLine.Option;
+
+/** Options of the commands that change groups and nodes. */
+public final class ChangeFlags {
+  @Option(
+      names = "--dry-run",
+      description = "Only says what would move, or why the change would be refused.")
+  public boolean dryRun;
+
+  @Option(names = "--no-wait", description = "Returns once the change is stored.")
+  public boolean noWait;
+
+  @Option(
+      names = "--force",
+      description = "Moves slots although clients of 0.1 are connected, which then stop working.")
+  boolean force;
+
+  public ChangeOptions options() {
+    return new ChangeOptions(dryRun, force);
+  }
+}

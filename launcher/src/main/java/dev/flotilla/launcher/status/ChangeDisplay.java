@@ -1,0 +1,190 @@
+package dev.flotilla.launcher.status;
+
+import dev.flotilla.control.operations.ChangeResult;
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.TopologyApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.ChangeFlags;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.StringJoiner;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Shows a change until it is done. The cluster does the work, so Ctrl-C ends only the display. */
+public final class ChangeDisplay {
+  private static final long POLL_MILLIS = 250;
+
+  /** Long enough for an election in {@code meta}, or the restart of a balancer. */
+  private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
+
+  /** The longest that one command follows a change. */
+  private static final Duration MAX_WAIT = Duration.ofDays(7);
+
+  /** Without a terminal, progress is a line in a log. */
+  private static final long LOG_EVERY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final String GOES_ON = "The change goes on. Repeat the command to follow it.";
+
+  private final Terminal terminal;
+  private final Supplier<Overview> cluster;
+  private final Poller poller;
+  private final LongSupplier nanoTime;
+
+  private @Nullable Overview last;
+  private long answeredNanos;
+  private long loggedNanos;
+
+  public ChangeDisplay(Terminal terminal, TopologyApi api) {
+    this(terminal, api::overview, Poller.SYSTEM, System::nanoTime);
+  }
+
+  ChangeDisplay(
+      Terminal terminal, Supplier<Overview> cluster, Poller poller, LongSupplier nanoTime) {
+    this.terminal = terminal;
+    this.cluster = cluster;
+    this.poller = poller;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Whether no slot moves or waits to, and no group is being founded. */
+  public static boolean slotsAreSettled(Overview overview) {
+    return overview.progress().slotsLeft() == 0
+        && overview.progress().moves().isEmpty()
+        && overview.groups().stream().allMatch(group -> group.state().equals("active"));
+  }
+
+  /**
+   * Prints the result of a change, and follows it unless the flags say otherwise.
+   *
+   * @param ended whether nothing of the change is left to do
+   * @param holds whether the cluster is then as the change wanted it
+   */
+  public int show(
+      ChangeResult change,
+      ChangeFlags flags,
+      ClientOptions options,
+      Predicate<Overview> ended,
+      Predicate<Overview> holds)
+      throws InterruptedException {
+    Terminal text = options.json() ? terminal.withoutText() : terminal;
+    text.line(change.summary() + estimate(change));
+    ObjectNode document = Json.MAPPER.valueToTree(change);
+    if (flags.dryRun || flags.noWait) {
+      String line = flags.dryRun ? "This was a dry run: nothing was changed." : GOES_ON;
+      options.print(terminal, document.put("done", false), line);
+      return ExitCode.DONE;
+    }
+    long beganNanos = nanoTime.getAsLong();
+    if (!holds.test(await(text, ended))) {
+      throw CommandFailure.failed("Another command has reversed this change.", "");
+    }
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - beganNanos);
+    options.print(
+        terminal, document.put("done", true), "Done in " + Amounts.seconds(seconds) + ".");
+    return ExitCode.DONE;
+  }
+
+  /** Shows progress until the change has ended, and returns the cluster as it is then. */
+  public Overview await(Terminal text, Predicate<Overview> ended) throws InterruptedException {
+    answeredNanos = nanoTime.getAsLong();
+    loggedNanos = answeredNanos;
+    if (!poller.until(() -> poll(text, ended), MAX_WAIT, POLL_MILLIS)) {
+      throw CommandFailure.failed("The change has not ended within a week.", GOES_ON);
+    }
+    return Objects.requireNonNull(last);
+  }
+
+  private boolean poll(Terminal text, Predicate<Overview> ended) {
+    Overview overview;
+    try {
+      overview = cluster.get();
+    } catch (CommandFailure e) {
+      if (nanoTime.getAsLong() - answeredNanos >= MAX_SILENCE.toNanos()) {
+        throw new CommandFailure(e.exitCode(), e.text(), GOES_ON, e);
+      }
+      return false;
+    }
+    last = overview;
+    answeredNanos = nanoTime.getAsLong();
+    if (ended.test(overview)) {
+      return true;
+    }
+    if (text.isInteractive()) {
+      text.progress(line(overview.progress()));
+    } else if (answeredNanos - loggedNanos >= LOG_EVERY_NANOS) {
+      loggedNanos = answeredNanos;
+      text.problem(line(overview.progress()));
+    }
+    return false;
+  }
+
+  private static String estimate(ChangeResult change) {
+    if (change.slots() == 0 && change.bytes() == 0) {
+      return "";
+    }
+    return " To move: %s%s, in about %s."
+        .formatted(
+            change.slots() == 0 ? "" : change.slots() + " slots with ",
+            Amounts.bytes(change.bytes()),
+            Amounts.seconds(change.seconds()));
+  }
+
+  /** For {@code status}: the progress, and a line for each move. Empty when nothing changes. */
+  public static List<String> lines(Overview.Progress progress) {
+    if (progress.done()) {
+      return List.of();
+    }
+    List<String> lines = new ArrayList<>(List.of("Changing: " + line(progress)));
+    for (Overview.RunningMove move : progress.moves()) {
+      lines.add(
+          "  %s to %s: %s, %s slots with %s, for %s"
+              .formatted(
+                  move.source(),
+                  move.target(),
+                  move.phase(),
+                  move.slots(),
+                  Amounts.bytes(move.bytes()),
+                  Amounts.seconds(move.seconds())));
+    }
+    if (progress.longestPauseMicros() > 0) {
+      long millis = Math.ceilDiv(progress.longestPauseMicros(), 1_000);
+      lines.add("  the longest pause of a slot was " + millis + " ms");
+    }
+    return lines;
+  }
+
+  /** As in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}. */
+  static String line(Overview.Progress progress) {
+    StringJoiner line = new StringJoiner("; ");
+    String left =
+        "%s and about %s left"
+            .formatted(
+                Amounts.bytes(progress.bytesLeft()), Amounts.seconds(progress.secondsLeft()));
+    if (progress.slotsLeft() > 0) {
+      int moved = progress.slotsTotal() - progress.slotsLeft();
+      line.add("%s of %s slots moved, %s".formatted(moved, progress.slotsTotal(), left));
+    } else if (progress.bytesLeft() > 0) {
+      line.add(left);
+    }
+    progress.moves().stream()
+        .filter(move -> !move.trouble().isEmpty())
+        .findFirst()
+        .ifPresent(
+            move -> line.add(move.source() + " to " + move.target() + ": " + move.trouble()));
+    progress.steps().stream().findFirst().ifPresent(line::add);
+    return line.setEmptyValue("deleting the moved keys from their former groups").toString();
+  }
+}

@@ -1,0 +1,238 @@
+package dev.flotilla.launcher.status;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.ClusterView.Group;
+import dev.flotilla.control.cluster.ClusterView.Member;
+import dev.flotilla.control.cluster.ClusterView.State;
+import dev.flotilla.control.cluster.Diagnosis;
+import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.control.cluster.HotSlot;
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.terminal.Table.Cell;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.admin.v1.BackupStatus;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A table with one row per replica of a cluster. */
+public final class ClusterTable {
+  private final ClusterConfig config;
+  private final ClusterView view;
+  private final Diagnosis diagnosis;
+  private final boolean withHash;
+
+  public ClusterTable(ClusterConfig config, ClusterView view, boolean withHash) {
+    this.config = config;
+    this.view = view;
+    this.diagnosis = view.diagnosis();
+    this.withHash = withHash;
+  }
+
+  private record Row(Group group, Member member) {}
+
+  private List<Row> rows() {
+    return view.groups().stream()
+        .flatMap(group ->
+            Stream.concat(group.members().stream(), group.others().stream())
+                .map(member -> new Row(group, member)))
+        .sorted(Comparator.comparingInt(row -> row.member().node().id()))
+        .toList();
+  }
+
+  public boolean isServing() {
+    return diagnosis.isServing();
+  }
+
+  public static Cell role(Terminal terminal, State state) {
+    String text = state.name().toLowerCase(Locale.ROOT);
+    return switch (state) {
+      case LEADER -> new Cell(text, terminal::green);
+      case FOLLOWER, LEARNER -> new Cell(text, UnaryOperator.identity());
+      case JOINING, REMOVED -> new Cell(text, terminal::dim);
+      case CANDIDATE, FAILED, REPLACED, UNREACHABLE -> new Cell(text, terminal::red);
+    };
+  }
+
+  /**
+   * The table, followed by what is wrong and what to do about it.
+   *
+   * @param arguments options that select this cluster, appended to suggested commands
+   */
+  public String text(Terminal terminal, String arguments) {
+    Table table =
+        new Table(
+            "NODE",
+            "GROUP",
+            "KIND",
+            "ROLE",
+            ">TERM",
+            ">COMMIT",
+            ">APPLIED",
+            ">LAG",
+            ">PID",
+            withHash ? "STATE HASH" : "");
+    for (Row row : rows()) {
+      Member member = row.member();
+      boolean isUnreachable = member.state() == State.UNREACHABLE;
+      table.row(
+          config.nodeName(member.node().id()),
+          row.group().name(),
+          row.group().kind().text(),
+          isUnreachable
+              ? new Cell(member.problem(), terminal::red)
+              : role(terminal, member.state()),
+          isUnreachable ? "" : member.replica().getTerm(),
+          isUnreachable ? "" : member.replica().getCommitIndex(),
+          isUnreachable ? "" : member.replica().getAppliedIndex(),
+          isUnreachable ? "" : lag(row),
+          isUnreachable ? "" : member.node().status().getPid(),
+          withHash && !isUnreachable ? hash(member) : "");
+    }
+    List<String> lines = new ArrayList<>(List.of(table.text(terminal), ""));
+    Overview overview = view.overview();
+    if (overview != null) {
+      lines.addAll(changes(overview.spareNodes(), overview.progress()));
+    }
+    backup().map(ClusterTable::backupLine).ifPresent(lines::add);
+    HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
+    lines.add(advice(terminal, diagnosis, arguments));
+    return String.join(System.lineSeparator(), lines);
+  }
+
+  /** From the leader of {@code meta} if it answers, because the labels are its time. */
+  private Optional<BackupStatus> backup() {
+    return rows().stream()
+        .filter(row -> row.member().state() != State.UNREACHABLE)
+        .filter(row -> row.member().node().status().hasBackup())
+        .max(
+            Comparator.comparing(row ->
+                row.group().name().equals(GroupView.META) && row.member().state() == State.LEADER))
+        .map(row -> row.member().node().status().getBackup());
+  }
+
+  static String backupLine(BackupStatus backup) {
+    return backup.hasRestorableAgeMillis()
+        ? "Backups: the newest restorable point is %s old."
+            .formatted(Amounts.seconds(backup.getRestorableAgeMillis() / 1_000))
+        : "Backups: none is complete yet.";
+  }
+
+  /** Empty when every node has replicas and nothing changes. */
+  public static List<String> changes(List<String> spareNodes, Overview.Progress progress) {
+    List<String> lines = new ArrayList<>();
+    if (!spareNodes.isEmpty()) {
+      lines.add("Without replicas: " + String.join(", ", spareNodes));
+    }
+    lines.addAll(ChangeDisplay.lines(progress));
+    return lines;
+  }
+
+  /** The local time of day, to the second. */
+  public static String time(long millis) {
+    return String.format(Locale.ROOT, "%tT", millis);
+  }
+
+  /** Formats each finding with its suggested commands, then the conclusion. */
+  public static String advice(Terminal terminal, Diagnosis diagnosis, String arguments) {
+    List<String> lines = new ArrayList<>();
+    for (Finding finding : diagnosis.findings()) {
+      boolean isBad = finding.severity() == Severity.BAD;
+      lines.add(isBad ? terminal.red(finding.text()) : terminal.yellow(finding.text()));
+      finding.commands().forEach(command -> lines.add("  " + command + arguments));
+      String since =
+          finding.sinceMillis() == 0 ? "" : "since " + time(finding.sinceMillis()) + ", ";
+      lines.add(terminal.dim("  " + since + "docs/runbook.md: " + finding.runbook().heading()));
+    }
+    lines.add(
+        diagnosis.isServing()
+            ? terminal.green(diagnosis.conclusion())
+            : terminal.red(diagnosis.conclusion()));
+    return String.join(System.lineSeparator(), lines);
+  }
+
+  /**
+   * The number of entries between the replica's applied index and the group's highest known commit
+   * index.
+   */
+  private static long lag(Row row) {
+    return Math.max(0, row.group().commitIndex() - row.member().replica().getAppliedIndex());
+  }
+
+  static String hash(Member member) {
+    return HexFormat.of().toHexDigits(member.replica().getStateHash());
+  }
+
+  public Map<String, @Nullable Object> document() {
+    Map<String, @Nullable Object> document =
+        document("nodes", rows().stream().map(this::document).toList(), view);
+    Overview overview = view.overview();
+    if (overview != null) {
+      document.put("progress", overview.progress());
+      document.put("spareNodes", overview.spareNodes());
+    }
+    backup()
+        .filter(BackupStatus::hasRestorableAgeMillis)
+        .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
+    document.put("hotSlots", HotSlot.in(view));
+    return document;
+  }
+
+  /** A document of the given list, followed by what is wrong with the cluster. */
+  public static Map<String, @Nullable Object> document(
+      String name, List<?> list, ClusterView view) {
+    List<String> leaderless =
+        view.groups().stream()
+            .filter(group -> group.leader() == null && !view.isFounding(group))
+            .map(Group::name)
+            .toList();
+    List<?> findings =
+        view.diagnosis().findings().stream()
+            .map(finding ->
+                Json.object(
+                    "severity", finding.severity().text(),
+                    "text", finding.text(),
+                    "groups", finding.groups(),
+                    "commands", finding.commands(),
+                    "runbook", finding.runbook().heading()))
+            .toList();
+    return Json.object(name, list, "groupsWithoutLeader", leaderless, "findings", findings);
+  }
+
+  private Map<String, @Nullable Object> document(Row row) {
+    Member member = row.member();
+    String node = config.nodeName(member.node().id());
+    if (member.state() == State.UNREACHABLE) {
+      return Json.object("node", node, "group", row.group().name(), "problem", member.problem());
+    }
+    int leader = member.replica().getLeader();
+    return Json.object(
+        "node", node,
+        "group", row.group().name(),
+        "kind", row.group().kind().text(),
+        "pid", member.node().status().getPid(),
+        "role", member.state().name(),
+        "part", member.state().name(), // its earlier name
+        "term", member.replica().getTerm(),
+        "leader", leader == 0 ? null : config.nodeName(leader),
+        "commitIndex", member.replica().getCommitIndex(),
+        "appliedIndex", member.replica().getAppliedIndex(),
+        "lag", lag(row),
+        "snapshotsInstalled", member.replica().getSnapshotsInstalled(),
+        "compactions", member.replica().getCompactions(),
+        "stateHash", withHash ? hash(member) : null);
+  }
+}

@@ -1,0 +1,41 @@
+package dev.flotilla.launcher.status;
+
+import dev.flotilla.control.operations.Overview;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.util.Objects;
+
+/** The groups, as {@code flotilla groups} lists them. */
+public final class GroupTable {
+  private GroupTable() {}
+
+  /** The table of groups, and what is under way. */
+  public static String text(Terminal terminal, Overview overview) {
+    Table table =
+        new Table(
+            "GROUP", "KIND", "STATE", ">WEIGHT", ">SLOTS", ">KEYS", ">SIZE", "LEADER", "NODES");
+    for (Overview.Group group : overview.groups()) {
+      String slots =
+          group.slots()
+              + (group.slots() == group.wantedSlots() ? "" : " -> " + group.wantedSlots());
+      table.row(
+          group.name(),
+          group.kind(),
+          group.state(),
+          group.weight() == 0 ? "" : group.weight(),
+          group.kind().equals("kv") ? slots : "",
+          group.keys(),
+          Amounts.bytes(group.bytes()),
+          Objects.requireNonNullElse(group.leader(), "-"),
+          String.join(" ", group.nodes()));
+    }
+    return table.text(terminal) + underWay(overview);
+  }
+
+  public static String underWay(Overview overview) {
+    return overview.progress().done()
+        ? ""
+        : "%n%nUnder way: %s.".formatted(ChangeDisplay.line(overview.progress()));
+  }
+}

@@ -1,0 +1,123 @@
+package dev.flotilla.launcher.status;
+
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.server.config.ClusterConfig;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the state hashes of replicas over several polls. Replicas of one group with the same
+ * applied index must have equal hashes.
+ */
+public final class StateComparison {
+  /** Indexes kept per group. Replicas do not return to older ones. */
+  private static final int MAX_INDEXES = 10_000;
+
+  private static final class GroupHashes {
+    final Set<String> nodes = new TreeSet<>();
+    final Set<String> compared = new TreeSet<>();
+    final Set<String> differing = new TreeSet<>();
+    final NavigableMap<Long, Map<String, String>> hashes = new TreeMap<>();
+    long index;
+    String hash = "";
+  }
+
+  /**
+   * The result for one group.
+   *
+   * @param same replicas that were compared and agree with the majority
+   * @param index the last index at which several replicas were compared; 0 = none
+   * @param differing replicas whose hash differs from the majority's
+   * @param notCompared replicas that were never seen at the same index as another one
+   */
+  public record Verdict(
+      String group,
+      List<String> same,
+      long index,
+      String stateHash,
+      List<String> differing,
+      List<String> notCompared) {}
+
+  private final Map<String, GroupHashes> groups = new TreeMap<>();
+
+  /** Polls the replicas until the comparison is complete. Returns false on timeout. */
+  public boolean poll(ClusterConnection cluster, Duration timeout) throws InterruptedException {
+    // During the pause, followers learn the latest commit index and apply up to it.
+    return Poller.SYSTEM.until(
+        () -> {
+          add(cluster.config(), cluster.fetchView());
+          return isComplete();
+        },
+        timeout,
+        50);
+  }
+
+  private void add(ClusterConfig config, ClusterView view) {
+    for (ClusterView.Group group : view.groups()) {
+      for (ClusterView.Member member : group.members()) {
+        boolean answers = member.state().isActive();
+        add(
+            group.name(),
+            config.nodeName(member.node().id()),
+            member.replica().getAppliedIndex(),
+            answers ? ClusterTable.hash(member) : null);
+      }
+    }
+  }
+
+  /**
+   * @param hash null = the replica reported none
+   */
+  void add(String group, String node, long index, @Nullable String hash) {
+    GroupHashes seen = groups.computeIfAbsent(group, none -> new GroupHashes());
+    seen.nodes.add(node);
+    if (hash == null) {
+      return;
+    }
+    Map<String, String> at = seen.hashes.computeIfAbsent(index, none -> new TreeMap<>());
+    at.put(node, hash);
+    if (at.size() > 1) {
+      seen.compared.addAll(at.keySet());
+      seen.index = index;
+      seen.hash =
+          Collections.max(
+              at.values(),
+              Comparator.comparingInt(each -> Collections.frequency(at.values(), each)));
+      at.forEach((replica, found) -> {
+        if (!found.equals(seen.hash)) {
+          seen.differing.add(replica);
+        }
+      });
+    }
+    while (seen.hashes.size() > MAX_INDEXES) {
+      seen.hashes.pollFirstEntry();
+    }
+  }
+
+  /** Whether, in every group, all replicas were compared or one is known to differ. */
+  boolean isComplete() {
+    return groups.values().stream()
+        .allMatch(seen -> !seen.differing.isEmpty() || seen.compared.containsAll(seen.nodes));
+  }
+
+  public List<Verdict> verdicts() {
+    return groups.entrySet().stream().map(each -> verdict(each.getKey(), each.getValue())).toList();
+  }
+
+  private static Verdict verdict(String group, GroupHashes seen) {
+    List<String> differing = List.copyOf(seen.differing);
+    List<String> same = seen.compared.stream().filter(node -> !differing.contains(node)).toList();
+    List<String> rest = seen.nodes.stream().filter(node -> !seen.compared.contains(node)).toList();
+    return new Verdict(group, same, seen.index, seen.hash, differing, rest);
+  }
+}
