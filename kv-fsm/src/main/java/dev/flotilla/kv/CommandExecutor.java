@@ -3,10 +3,17 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.move.MoveExecutor;
+import dev.flotilla.kv.operation.BatchResult;
+import dev.flotilla.kv.operation.CommandFingerprint;
+import dev.flotilla.kv.operation.KeyOperation;
+import dev.flotilla.kv.operation.KeyOperations;
+import dev.flotilla.kv.operation.KeyResult;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
-import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
@@ -14,9 +21,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
-import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -34,9 +39,6 @@ import org.jspecify.annotations.Nullable;
  * check are not stored in the session: a retry fails again, or goes to the slot's owner.
  */
 final class CommandExecutor {
-  /** Keeps a slot's later revisions far from overflow. */
-  private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
-
   /** Limits the answer that a session stores for a batch. */
   private static final int MAX_BATCH_WRITES = 1_024;
 
@@ -91,8 +93,11 @@ final class CommandExecutor {
   }
 
   private CommandResult execute(Command command, boolean fromClient) {
+    KeyOperation operation = KeyOperations.of(command);
+    if (operation != null) {
+      return write(operation, command);
+    }
     return switch (command.getOpCase()) {
-      case PUT, DELETE, ADD, TOUCH -> write(command);
       case BATCH -> batch(command, command.getBatch());
       case ASSIGN_SLOTS ->
           fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
@@ -103,27 +108,33 @@ final class CommandExecutor {
         }
         yield withEpoch(Status.STATUS_OK);
       }
-      case OP_NOT_SET -> invalid("no operation this version knows");
+      default -> invalid("no operation this version knows");
     };
   }
 
   /** Deletes free disk space, and so do ticks, which remove expired keys, and moves to others. */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
-    return command != null
-        && (command.hasDelete()
-            || command.hasTick()
-            || (command.getOpCase() == Command.OpCase.OP_NOT_SET
-                && MoveExecutor.freesSpace(bytes)));
+    if (command == null) {
+      return false;
+    }
+    KeyOperation operation = KeyOperations.of(command);
+    return operation != null
+        ? operation.freesSpace()
+        : command.hasTick()
+            || (command.getOpCase() == Command.OpCase.OP_NOT_SET && MoveExecutor.freesSpace(bytes));
   }
 
-  private CommandResult write(Command command) {
-    return switch (check(command)) {
+  private CommandResult write(KeyOperation operation, Command command) {
+    return switch (check(operation, command)) {
       case Refused refused -> refused.answer();
       case Accepted accepted ->
           hasSession(command)
-              ? once(command, accepted.slot(), () -> apply(command, accepted, false).encode())
-              : apply(command, accepted, false).toProto();
+              ? once(
+                  command,
+                  accepted.slot(),
+                  () -> keyValues.execute(operation, command, accepted.slot(), false).encode())
+              : keyValues.execute(operation, command, accepted.slot(), false).toProto();
     };
   }
 
@@ -146,12 +157,12 @@ final class CommandExecutor {
     Set<ByteString> newKeys = NewKeys.of(batch, state);
     engine.willRead(() -> LikelyReads.of(batch, newKeys));
     for (Command command : batch.getCommandsList()) {
-      // Values would make the stored answer large.
-      boolean returnsValue =
-          command.getDelete().getReturnValue() || command.getTouch().getReturnValue();
+      KeyOperation operation = KeyOperations.of(command);
       results.add(
-          !returnsValue && check(command) instanceof Accepted accepted
-              ? apply(command, accepted, newKeys.remove(accepted.key()))
+          operation != null
+                  && operation.description().fitsBatch(command)
+                  && check(operation, command) instanceof Accepted(int slot, ByteString key)
+              ? keyValues.execute(operation, command, slot, newKeys.remove(key))
               : null);
     }
     return results.encode();
@@ -168,35 +179,16 @@ final class CommandExecutor {
     }
   }
 
-  private Write check(Command command) {
-    return switch (command.getOpCase()) {
-      case PUT -> {
-        Put put = command.getPut();
-        yield put.getRestoredRevision() < 0 || put.getRestoredRevision() > MAX_RESTORED_REVISION
-            ? new Refused("the revision is out of range")
-            : check(put.getKey(), put.getCondition(), put.getTtlMillis(), put.getValue().size());
-      }
-      case DELETE -> check(command.getDelete().getKey(), command.getDelete().getCondition(), 0, 0);
-      case TOUCH -> {
-        Touch touch = command.getTouch();
-        yield check(touch.getKey(), touch.getCondition(), touch.getTtlMillis(), 0);
-      }
-      case ADD -> {
-        Add add = command.getAdd();
-        yield check(
-            add.getKey(),
-            Condition.getDefaultInstance(),
-            add.getTtlMillis(),
-            DecimalCounter.MAX_BYTES);
-      }
-      case ASSIGN_SLOTS, TICK, BATCH, OP_NOT_SET -> new Refused("not a write to a key");
-    };
-  }
-
-  private Write check(ByteString key, Condition condition, long ttlMillis, int valueBytes) {
+  private Write check(KeyOperation operation, Command command) {
+    String problem = operation.problem(command);
+    if (problem != null) {
+      return new Refused(problem);
+    }
+    long ttlMillis = operation.ttlMillis(command);
     if (ttlMillis < 0 || ttlMillis > RecordFormat.MAX_TTL_MILLIS) {
       return new Refused("the time to live is out of range");
     }
+    ByteString key = operation.description().key(command);
     if (key.isEmpty()) {
       return new Refused("the key is empty");
     }
@@ -209,26 +201,13 @@ final class CommandExecutor {
     if (key.size() > settings.maxKeyBytes()) {
       return new Refused("the key is too long");
     }
-    if (valueBytes > settings.maxValueBytes()) {
+    if (operation.maxValueBytes(command) > settings.maxValueBytes()) {
       return new Refused("the value is too long");
     }
-    if (isSetToFalse(condition)) {
+    if (isSetToFalse(operation.description().condition(command))) {
       return new Refused("the condition is set to false");
     }
     return new Accepted(slot, key);
-  }
-
-  private KeyResult apply(Command command, Accepted write, boolean isNew) {
-    int slot = write.slot();
-    byte[] key = KeyCodec.data(slot, write.key());
-    return switch (command.getOpCase()) {
-      case PUT -> keyValues.put(slot, key, command.getPut(), isNew);
-      case DELETE -> keyValues.delete(slot, key, command.getDelete());
-      case ADD -> keyValues.add(slot, key, command.getAdd());
-      case TOUCH -> keyValues.touch(slot, key, command.getTouch());
-      case ASSIGN_SLOTS, TICK, BATCH, OP_NOT_SET ->
-          throw new IllegalArgumentException("not a write to a key: " + command.getOpCase());
-    };
   }
 
   private static boolean hasSession(Command command) {

@@ -2,6 +2,8 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.List;
@@ -78,7 +80,7 @@ final class KeyListing {
   private java.util.List<byte[]> likelyReads(int count) {
     long fitting = (long) SAMPLE_KEYS * list.getMaxBytes() / Math.max(1, pageBytes);
     return names.subList(SAMPLE_KEYS, Math.clamp(fitting, SAMPLE_KEYS, count)).stream()
-        .map(LikelyReads::recordKey)
+        .map(KeyCodec::data)
         .toList();
   }
 

@@ -1,7 +1,13 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.Transfer.Phase;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.move.MoveExecutor;
+import dev.flotilla.kv.move.Transfer;
+import dev.flotilla.kv.move.Transfer.Phase;
+import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordFormat;
+import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import java.util.Arrays;
@@ -111,7 +117,7 @@ public final class KvCopy {
         RecordKeys.expiry(millis + 1, EMPTY),
         (key, _) -> {
           byte[] record = Arrays.copyOfRange(key, recordAt, key.length);
-          count[0] += KeyCodec.typeOf(record) == KeyCodec.TYPE_DATA ? 1 : 0;
+          count[0] += RecordKind.of(record).countedKeys();
           return true;
         });
     return count[0];

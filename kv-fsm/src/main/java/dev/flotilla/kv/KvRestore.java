@@ -1,7 +1,10 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
-import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.kv.move.Transfer;
+import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.StoredValue;
 import dev.flotilla.kv.state.StateDigest;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.slot.SlotRange;
@@ -76,26 +79,17 @@ public record KvRestore(
 
   private void copy(
       byte[] key, byte[] stored, long oldClockMillis, KvState state, BulkWriter writer) {
-    byte[] value = stored;
-    if (KeyCodec.typeOf(key) == KeyCodec.TYPE_DATA) {
-      DataRecord record = DataRecord.parse(stored);
-      if (ttlShiftMillis != 0 && record.expiresAtMillis() > oldClockMillis) {
-        value = record.touched(record.changeRevision(), record.expiresAtMillis() + ttlShiftMillis);
-      }
-      state.count(1, KeyCodec.userKeyBytes(key) + record.valueBytes());
-      writer.index(KeyCodec.ordered(key));
-    }
-    long dueMillis = new SlotRecord(key, value).indexedAtMillis();
-    if (dueMillis != 0) {
-      writer.index(RecordKeys.expiry(dueMillis, key));
-    }
-    state.addToDigest(StateDigest.change(key, null, value));
-    writer.put(key, value);
+    RecordKind kind = RecordKind.of(key);
+    StoredValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
+    state.count(kind.countedKeys(), kind.countedBytes(key, value));
+    kind.forEachIndexKey(key, value, writer::index);
+    state.addToDigest(StateDigest.change(key, null, value.bytes()));
+    writer.put(key, value.bytes());
   }
 
   private void finish(KvState state) {
     OwnedSlots table = OwnedSlots.of(epoch, settings, slots);
-    table.forEachOwned(slot -> state.nextRevision(slot, origin.index()));
+    table.forEachOwned(slot -> state.raiseRevision(slot, origin.index()));
     state.assign(table);
     state.setTransfers(new Transfers(Transfer.done(lastMoveId), Transfer.done(lastMoveId)));
     state.commit(origin);

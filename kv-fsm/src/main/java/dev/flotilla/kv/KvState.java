@@ -1,26 +1,26 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.move.MovableState;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordWriter;
-import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.mvcc.v1.MovedIn;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /** The state of slots and their keys. {@link StateAudit} verifies digest and counts. */
-final class KvState extends ReplicatedState {
+final class KvState extends MovableState {
   private static final long NOT_LOADED = -1;
-  private static final byte[] EMPTY = new byte[0];
 
   private final long[] slotRevisions = new long[Slots.COUNT];
   private final ChangeHistory history;
   private final SessionFilter sessions = new SessionFilter(this);
-  private final DeferredExpiry deferred = new DeferredExpiry(this);
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
-  private Transfers transfers = Transfers.NONE;
-  private @Nullable Exporter exporter;
   private long requests;
   private final SlotSampler sampler = new SlotSampler();
 
@@ -39,21 +39,10 @@ final class KvState extends ReplicatedState {
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
-    byte[] moves = get(KeyCodec.TRANSFERS);
-    transfers = moves == null ? Transfers.NONE : Transfers.decode(moves);
-    exporter = null; // it has not seen how the records changed
-    deferred.load();
   }
 
   @Override
-  protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {
-    if (exporter != null) {
-      exporter.replaced(new SlotRecord(key, after), digestChange);
-    }
-  }
-
-  /** Call when a move has written or deleted the slot's revision or one of its sessions. */
-  void forgetCached(int slot) {
+  protected void forgetCached(int slot) {
     slotRevisions[slot] = NOT_LOADED;
     sessions.reset(slot);
   }
@@ -63,45 +52,24 @@ final class KvState extends ReplicatedState {
     return sessions.add(key) ? null : get(key);
   }
 
-  /**
-   * Replaces a data record, and updates the counts and the ordered key index.
-   *
-   * @return the change of the digest
-   */
-  long replaceDataRecord(byte[] key, @Nullable DataRecord before, byte @Nullable [] after) {
-    long change = replace(key, before == null ? null : before.bytes(), after);
-    if (before == null && after != null) {
-      staged().putNew(KeyCodec.ordered(key), EMPTY);
-    } else if (before != null && after == null) {
-      staged().delete(KeyCodec.ordered(key));
+  /** The slot's revision; 0 before its first write. */
+  long revision(int slot) {
+    if (slotRevisions[slot] == NOT_LOADED) {
+      byte[] record = get(KeyCodec.slot(slot));
+      slotRevisions[slot] = record == null ? 0 : RecordFormat.slotRevision(record);
     }
-    if (before != null) {
-      count(-1, -KeyCodec.userKeyBytes(key) - before.valueBytes());
-    }
-    if (after != null) {
-      count(1, KeyCodec.userKeyBytes(key) + DataRecord.parse(after).valueBytes());
-    }
-    return change;
+    return slotRevisions[slot];
   }
 
-  /** Increments and returns the slot's revision. */
-  long nextRevision(int slot) {
-    return nextRevision(slot, 0);
-  }
-
-  /** Increments the slot's revision to at least {@code min}, and returns it. */
-  long nextRevision(int slot, long min) {
-    byte[] key = KeyCodec.slot(slot);
-    long current = slotRevisions[slot];
-    if (current == NOT_LOADED) {
-      byte[] record = get(key);
-      current = record == null ? 0 : RecordFormat.slotRevision(record);
-    }
+  /** Increments the slot's revision to at least {@code min}. */
+  void raiseRevision(int slot, long min) {
+    long current = revision(slot);
     long next = Math.max(current + 1, min);
     replace(
-        key, current == 0 ? null : RecordFormat.slotRecord(current), RecordFormat.slotRecord(next));
+        KeyCodec.slot(slot),
+        current == 0 ? null : RecordFormat.slotRecord(current),
+        RecordFormat.slotRecord(next));
     slotRevisions[slot] = next;
-    return next;
   }
 
   ChangeHistory history() {
@@ -120,33 +88,43 @@ final class KvState extends ReplicatedState {
 
   /** Whether clients may read and write the slot. */
   boolean serves(int slot) {
-    return slotTable.owns(slot) && !transfers.pauses(slot);
+    return slotTable.owns(slot) && !transfers().pauses(slot);
   }
 
   /** The answer for a slot that is not served. */
   Status refusal(int slot) {
-    return transfers.pauses(slot) ? Status.STATUS_SLOT_MOVING : Status.STATUS_WRONG_SHARD;
+    return transfers().pauses(slot) ? Status.STATUS_SLOT_MOVING : Status.STATUS_WRONG_SHARD;
   }
 
-  Transfers transfers() {
-    return transfers;
+  @Override
+  protected long epoch() {
+    return slotTable.epoch();
   }
 
-  void setTransfers(Transfers changed) {
-    transfers = changed;
-    staged().put(KeyCodec.TRANSFERS, changed.encode());
+  @Override
+  protected boolean owns(int slot) {
+    return slotTable.owns(slot);
   }
 
-  DeferredExpiry deferred() {
-    return deferred;
+  @Override
+  protected byte[] ownedBitmap() {
+    return slotTable.toBitmap();
   }
 
-  @Nullable Exporter exporter() {
-    return exporter;
+  @Override
+  protected void acquire(BitSet slots, MovedIn arrival) {
+    assign(slotTable.with(slots, arrival.getEpoch()));
+    history.mark(arrival);
   }
 
-  void setExporter(@Nullable Exporter running) {
-    exporter = running;
+  @Override
+  protected void release(BitSet slots, long moveEpoch) {
+    assign(slotTable.without(slots, moveEpoch));
+  }
+
+  @Override
+  protected long entryIndex() {
+    return history.index();
   }
 
   /** Counts a client's request, so that a move can tell whether it competes with clients. */
@@ -164,15 +142,16 @@ final class KvState extends ReplicatedState {
     return sampler;
   }
 
-  long requests() {
+  @Override
+  protected long requests() {
     return requests;
   }
 
   @Override
   protected byte[] groupRecord() {
     // Before its first move, a group has the same hash in every version.
-    return transfers.any()
-        ? new RecordWriter(0).writeBytes(slotTableRecord).writeBytes(transfers.encode()).toArray()
+    return transfers().any()
+        ? new RecordWriter(0).writeBytes(slotTableRecord).writeBytes(transfers().encode()).toArray()
         : slotTableRecord;
   }
 

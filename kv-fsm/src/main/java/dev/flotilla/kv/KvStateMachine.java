@@ -1,6 +1,10 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.move.MoveExecutor;
+import dev.flotilla.kv.move.MoveQueries;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.Messages;
@@ -31,8 +35,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final int MAX_HISTORY_BYTES = 8 << 20;
 
   private final KvOptions options;
-  private final SessionTable sessions;
-  private final KeyValues keyValues;
+  private final RecordStore records;
   private final CommandExecutor commands;
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
@@ -51,15 +54,16 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     super(engine, opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES)));
     this.options = options;
     sampler = state().sampler();
-    sessions = new SessionTable(state(), expiry(), () -> state().slotTable().settings());
-    keyValues = new KeyValues(state(), expiry());
+    SessionTable sessions =
+        new SessionTable(state(), expiry(), () -> state().slotTable().settings());
+    records = new RecordStore(state(), expiry(), sessions, state().history()::remove);
     commands =
         new CommandExecutor(
             engine,
             state(),
             sessions,
-            keyValues,
-            new MoveExecutor(state(), sessions, expiry()),
+            new KeyValues(state(), records),
+            new MoveExecutor(state(), sessions, records),
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
     queries = new QueryExecutor(engine, state());
@@ -81,12 +85,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   protected void sweep(ExpiryIndex.Due due) {
     if (state().transfers().holds(KeyCodec.slotOf(due.recordKey()))) {
       state().deferred().defer(due, expiry());
-      return;
-    }
-    switch (KeyCodec.typeOf(due.recordKey())) {
-      case KeyCodec.TYPE_SESSION -> sessions.sweep(due);
-      case KeyCodec.TYPE_DATA -> keyValues.sweep(due);
-      default -> throw new IllegalStateException("the expiry index names an unknown record");
+    } else {
+      records.expire(due);
     }
   }
 

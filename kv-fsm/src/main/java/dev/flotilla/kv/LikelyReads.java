@@ -2,11 +2,12 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -26,7 +27,7 @@ final class LikelyReads {
         Command command = bytes.length > MAX_BYTES ? null : Messages.parse(Command.parser(), bytes);
         ByteString key = command == null ? ByteString.EMPTY : keyOf(command);
         if (!key.isEmpty()) {
-          keys.add(recordKey(key));
+          keys.add(KeyCodec.data(key));
         }
       }
     }
@@ -35,24 +36,14 @@ final class LikelyReads {
 
   static List<byte[]> of(Batch batch, Set<ByteString> newKeys) {
     return batch.getCommandsList().stream()
-        .filter(command -> command.getPut().getValue().size() <= MAX_BYTES)
+        .filter(command -> CommandOperation.of(command).valueBytes(command) <= MAX_BYTES)
         .map(LikelyReads::keyOf)
         .filter(key -> !key.isEmpty() && !newKeys.contains(key))
-        .map(LikelyReads::recordKey)
+        .map(KeyCodec::data)
         .toList();
   }
 
-  static byte[] recordKey(ByteString key) {
-    return KeyCodec.data(Slots.of(key.toByteArray()), key);
-  }
-
   private static ByteString keyOf(Command command) {
-    return switch (command.getOpCase()) {
-      case PUT -> command.getPut().getKey();
-      case DELETE -> command.getDelete().getKey();
-      case ADD -> command.getAdd().getKey();
-      case TOUCH -> command.getTouch().getKey();
-      case ASSIGN_SLOTS, TICK, BATCH, OP_NOT_SET -> ByteString.EMPTY;
-    };
+    return CommandOperation.of(command).key(command);
   }
 }

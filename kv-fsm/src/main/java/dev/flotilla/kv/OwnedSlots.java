@@ -1,5 +1,7 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.slot.SlotRange;
@@ -53,10 +55,6 @@ final class OwnedSlots {
 
   boolean owns(int slot) {
     return owned.get(slot);
-  }
-
-  boolean ownsAll(BitSet slots) {
-    return slots.stream().allMatch(owned::get);
   }
 
   /** After an incoming move. The epoch may be older than that of the group's outgoing move. */

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.List;
 import dev.flotilla.proto.kv.v1.Query;

@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;

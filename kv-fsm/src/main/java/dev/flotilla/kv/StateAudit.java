@@ -1,9 +1,11 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.StoredValue;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
-import dev.flotilla.kv.state.Session;
 import dev.flotilla.kv.state.StateDigest;
 import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
@@ -57,21 +59,11 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         return true;
       }
       digest += StateDigest.change(key, null, value);
-      switch (KeyCodec.typeOf(key)) {
-        case KeyCodec.TYPE_SLOT -> {}
-        case KeyCodec.TYPE_SESSION ->
-            expect(RecordKeys.expiry(Session.decode(value).indexedAtMillis(), key));
-        case KeyCodec.TYPE_DATA -> {
-          DataRecord record = DataRecord.parse(value);
-          keys++;
-          keyBytes += KeyCodec.userKeyBytes(key) + record.valueBytes();
-          expect(KeyCodec.ordered(key));
-          if (record.expiresAtMillis() != 0) {
-            expect(RecordKeys.expiry(record.expiresAtMillis(), key));
-          }
-        }
-        default -> throw new IllegalStateException("unknown type " + KeyCodec.typeOf(key));
-      }
+      RecordKind kind = RecordKind.of(key);
+      StoredValue stored = kind.parse(value);
+      keys += kind.countedKeys();
+      keyBytes += kind.countedBytes(key, stored);
+      kind.forEachIndexKey(key, stored, this::expect);
       return true;
     }
 

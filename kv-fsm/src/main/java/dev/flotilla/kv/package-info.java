@@ -1,11 +1,10 @@
 /**
  * The replicated key-value state machine: slots, revisions, sessions, expiry. A deterministic
  * function of the log: no clock but the entries' timestamps, no randomness, no threads, no files.
- * {@link dev.flotilla.kv.RecordFormat} defines the stored records.
  *
- * <p>Slots move between groups by the protocol that the package {@code dev.flotilla.control.move}
- * describes. Here {@code MoveExecutor} applies its steps, {@code Exporter} makes its pages, and
- * {@code Transfers} is the replicated state of both directions.
+ * <p>This package checks commands, keeps them exactly-once, stores their writes and answers
+ * queries. Below it, {@link dev.flotilla.kv.operation} says what each write does, {@link
+ * dev.flotilla.kv.record} how records are stored, and {@link dev.flotilla.kv.move} how slots move.
  *
  * <p>A replica stops at a node's own command that it does not know. A client's unknown command is
  * refused, so a client cannot stop a replica. Clients therefore send a new command, such as {@code

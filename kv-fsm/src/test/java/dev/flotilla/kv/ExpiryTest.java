@@ -7,6 +7,7 @@ import static dev.flotilla.kv.Commands.putFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.fsm.Wake;

@@ -1,8 +1,12 @@
 package dev.flotilla.kv;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -10,10 +14,18 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
 import org.junit.jupiter.api.Test;
 
 /** The walls of this module. */
 class KvArchitectureTest {
+  private static final String MOVE = "dev.flotilla.kv.move";
+  private static final String OPERATION = "dev.flotilla.kv.operation";
+  private static final String RECORD = "dev.flotilla.kv.record";
+
   private static final String[] STATE_MACHINE = {
     "java.lang..",
     "java.util",
@@ -29,6 +41,7 @@ class KvArchitectureTest {
     "dev.flotilla.mvcc..",
     "dev.flotilla.proto.kv.v1..",
     "dev.flotilla.proto.mvcc.v1..",
+    "dev.flotilla.proto.operation..",
     "dev.flotilla.range..",
     "dev.flotilla.slot..",
     "dev.flotilla.raft.fsm..",
@@ -44,7 +57,7 @@ class KvArchitectureTest {
   void theStateMachineKnowsOnlyItsProtocolItsEngineAndItsWall() {
     classes()
         .that()
-        .resideInAnyPackage("dev.flotilla.kv", "dev.flotilla.kv.state", "dev.flotilla.mvcc")
+        .resideOutsideOfPackage("dev.flotilla.kv.engine")
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(STATE_MACHINE)
@@ -75,6 +88,9 @@ class KvArchitectureTest {
         .dependOnClassesThat()
         .resideInAnyPackage(
             "dev.flotilla.kv",
+            MOVE,
+            OPERATION,
+            RECORD,
             "dev.flotilla.kv.state",
             "dev.flotilla.mvcc",
             "dev.flotilla.proto..",
@@ -89,7 +105,48 @@ class KvArchitectureTest {
         .resideInAnyPackage("dev.flotilla.kv.state", "dev.flotilla.mvcc")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("dev.flotilla.kv", "dev.flotilla.proto.kv.v1..")
+        .resideInAnyPackage(
+            "dev.flotilla.kv",
+            MOVE,
+            OPERATION,
+            RECORD,
+            "dev.flotilla.proto.kv.v1..",
+            "dev.flotilla.proto.operation..")
+        .check(classes);
+  }
+
+  /** They see one record and the codecs of numbers, so they can neither read more nor store. */
+  @Test
+  void operationsCannotReachTheState() {
+    noClasses()
+        .that()
+        .resideInAPackage(OPERATION)
+        .should()
+        .dependOnClassesThat(
+            resideInAnyPackage("dev.flotilla.kv..", "dev.flotilla.mvcc..", "dev.flotilla.raft..")
+                .and(not(resideInAPackage(OPERATION)))
+                .and(not(belongToAnyOf(DataRecord.class, RecordReader.class, RecordWriter.class))))
+        .check(classes);
+  }
+
+  @Test
+  void recordsAndMovesKnowNoOperation() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(RECORD, MOVE)
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("dev.flotilla.kv", OPERATION, "dev.flotilla.proto.operation..")
+        .check(classes);
+  }
+
+  @Test
+  void onlyRecordsNameTheirKinds() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(RECORD)
+        .should()
+        .accessFieldWhere(target(owner(equivalentTo(RecordKind.class))))
         .check(classes);
   }
 

@@ -268,18 +268,9 @@ class MoveTest {
   }
 
   @Test
-  void anExportEndsWithItsReplicaAndWhenTooManyKeysChangeBehindIt() {
+  void anExportEndsWithItsReplica() {
     move.copyPage();
     assertThat(ask(restart(source), move.export(2)).getMessage()).contains("leader has changed");
-
-    Exporter exporter =
-        new Exporter(1, java.util.Objects.requireNonNull(MoveAnswers.slots(List.of(0))));
-    exporter.advance(new KvState(source.engine, 1_024), 1_024);
-    for (int i = 0; i <= Exporter.MAX_TRACKED_BYTES / 4_096; i++) {
-      exporter.replaced(
-          new SlotRecord(KeyCodec.data(0, Commands.utf8(i + "k".repeat(4_096))), null), 0);
-    }
-    assertThat(exporter.isOverrun()).isTrue();
   }
 
   @Test

@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.operation.CommandFingerprint;
+import dev.flotilla.kv.operation.KeyResult;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.RecordReader;
@@ -36,7 +41,7 @@ class RecordFormatTest {
   @Test
   void records() {
     assertThat(hex(RecordFormat.slotRecord(300))).isEqualTo("02ac02");
-    assertThat(hex(DataRecord.encode(300, 1, 300, 0, ByteString.copyFromUtf8("v"))))
+    assertThat(hex(DataRecord.of(300, 1, 300, 0, ByteString.copyFromUtf8("v")).bytes()))
         .isEqualTo("02ac0201000076");
     Session session = new Session(5, 200);
     session.remember(3, stored(1, new KeyResult(KeyResult.Code.OK, 300, true)), 2, 10, 6);
@@ -44,7 +49,7 @@ class RecordFormatTest {
         5, stored(-1, new KeyResult(KeyResult.Code.CONDITION_FAILED, 0, false)), 2, 10, 7);
     assertThat(hex(session.encode()))
         .isEqualTo("0207c801020201" + "040101ac02" + "02" + "07ffffffff0f0200");
-    session.remember(7, stored(300, new KeyResult(KeyResult.Code.ADDED, 9, true, -2)), 6, 10, 7);
+    session.remember(7, stored(300, new KeyResult(KeyResult.Code.NUMBER, 9, true, -2)), 6, 10, 7);
     assertThat(hex(session.encode()))
         .isEqualTo("0207c8010601" + "01" + "0cac020509" + "fffffffffffffffe");
     assertThat(
@@ -114,7 +119,7 @@ class RecordFormatTest {
   /** H30: damage is not guessed at. */
   @Test
   void aRecordCutShortOrOfAnotherVersionIsRefused() {
-    byte[] record = DataRecord.encode(300, 1, 300, 0, ByteString.EMPTY);
+    byte[] record = DataRecord.of(300, 1, 300, 0, ByteString.EMPTY).bytes();
     for (int length = 0; length < record.length; length++) {
       byte[] cut = Arrays.copyOf(record, length);
       assertThatThrownBy(() -> DataRecord.parse(cut)).isInstanceOf(IllegalStateException.class);

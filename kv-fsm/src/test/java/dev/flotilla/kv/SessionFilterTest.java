@@ -3,6 +3,7 @@ package dev.flotilla.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.util.List;

@@ -5,6 +5,7 @@ import static dev.flotilla.kv.Commands.from;
 import static dev.flotilla.kv.Commands.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.kv.operation.CommandFingerprint;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;

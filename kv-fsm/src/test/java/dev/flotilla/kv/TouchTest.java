@@ -9,6 +9,9 @@ import static dev.flotilla.kv.Commands.take;
 import static dev.flotilla.kv.Commands.touch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.kv.operation.KeyResult;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
@@ -104,7 +107,7 @@ class TouchTest {
 
   @Test
   void aValueThatNoAnswerHasRoomForStays() {
-    String large = "x".repeat(KeyValues.MAX_RETURNED_BYTES + 1);
+    String large = "x".repeat(KeyResult.MAX_VALUE_BYTES + 1);
     replica.apply(put("k", large));
     long hash = replica.machine.stateHash();
     for (Command command : List.of(take("k"), touch("k", 1_000, ALWAYS, true))) {

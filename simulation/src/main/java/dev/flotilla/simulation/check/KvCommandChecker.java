@@ -14,6 +14,7 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.check.KeyHistory.Caller;
 import dev.flotilla.simulation.check.KeyHistory.Effect;
@@ -70,10 +71,10 @@ public final class KvCommandChecker implements CommandChecker {
           owners.assigned(group, index, command.getAssignSlots());
         }
       }
-      case PUT, DELETE, ADD, TOUCH -> checkAppliedOnce(index, keyOf(command), command, result);
       case BATCH -> checkBatch(index, command, result);
       case TICK -> marks.hit(Mark.KEY_EXPIRED);
       case OP_NOT_SET -> {}
+      default -> checkAppliedOnce(index, keyOf(command), command, result);
     }
   }
 
@@ -97,13 +98,11 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   private static ByteString keyOf(Command write) {
-    return switch (write.getOpCase()) {
-      case PUT -> write.getPut().getKey();
-      case DELETE -> write.getDelete().getKey();
-      case ADD -> write.getAdd().getKey();
-      case TOUCH -> write.getTouch().getKey();
-      default -> throw new IllegalArgumentException("not a write: " + oneLine(write));
-    };
+    CommandOperation operation = CommandOperation.of(write);
+    if (!operation.isOnKey()) {
+      throw new IllegalArgumentException("not a write: " + oneLine(write));
+    }
+    return operation.key(write);
   }
 
   private void checkAppliedOnce(long index, ByteString key, Command command, CommandResult result) {

@@ -6,6 +6,8 @@ import java.util.stream.Stream;
 /** Moves of slots, and the clients that follow them. */
 final class MoveMutants {
   private static final int SEEDS = 30;
+  private static final String IS_SESSION =
+      "dev.flotilla.kv.record.RecordKind.of(key) == dev.flotilla.kv.record.RecordKind.SESSION";
 
   private MoveMutants() {}
 
@@ -41,27 +43,26 @@ final class MoveMutants {
             .in(Focus.LATE_STEPS)
             .edit(
                 "KvState",
-                "return slotTable.owns(slot) && !transfers.pauses(slot);",
-                "return slotTable.owns(slot) && (!transfers.pauses(slot) || clockMillis() > changedAtMillis + 300);")
+                "return slotTable.owns(slot) && !transfers().pauses(slot);",
+                "return slotTable.owns(slot) && (!transfers().pauses(slot) || clockMillis() > changedAtMillis + 300);")
             .edit(
-                "KvState",
-                "void setTransfers(Transfers changed) {",
-                "long changedAtMillis; void setTransfers(Transfers changed) { changedAtMillis = clockMillis();"),
+                "MovableState",
+                "public final void setTransfers(Transfers changed) {",
+                "protected long changedAtMillis; public final void setTransfers(Transfers changed) { changedAtMillis = clockMillis();"),
         of("activate-at-seal", "a target serves the slots as soon as its copy is sealed")
             .in(Focus.LATE_STEPS)
             .edit(
                 "KvState",
-                "return slotTable.owns(slot) && !transfers.pauses(slot);",
-                "return slotTable.owns(slot) ? !transfers.pauses(slot) : transfers.pauses(slot);"),
+                "return slotTable.owns(slot) && !transfers().pauses(slot);",
+                "return slotTable.owns(slot) ? !transfers().pauses(slot) : transfers().pauses(slot);"),
         of("pages-without-sessions", "sessions stay behind, and no digest counts them")
             .edit(
                 "SlotScan",
                 "SlotRecord record = new SlotRecord(key, value);",
-                "if (KeyCodec.typeOf(key) == KeyCodec.TYPE_SESSION) { return true; } SlotRecord record = new SlotRecord(key, value);")
-            .edit(
-                "Exporter",
-                "if (overrun ||",
-                "if (overrun || KeyCodec.typeOf(key) == KeyCodec.TYPE_SESSION ||"),
+                "if ("
+                    + IS_SESSION
+                    + ") { return true; } SlotRecord record = new SlotRecord(key, value);")
+            .edit("Exporter", "if (overrun ||", "if (overrun || " + IS_SESSION + " ||"),
         of("pages-without-deletes", "a key that is deleted during the copy stays at the target")
             .edit(
                 "Exporter",

@@ -90,7 +90,7 @@ final class StateMachineMutants {
         Mutant.of("condition-not-looked-at", "H37", "a conditional write ignores its condition")
             .in(Focus.RETRIES)
             .edit(
-                "KeyValues",
+                "KeyState",
                 "case REVISION_IS -> current != null && current.revision() =="
                     + " condition.getRevisionIs();",
                 "case REVISION_IS -> current != null;"),
@@ -105,7 +105,10 @@ final class StateMachineMutants {
                 "? new Given(before.answer()[0] >>> 1 == 2 ? effect.get() : before.answer())"),
         Mutant.of("bound-not-looked-at", "H37", "an add ignores its least sum allowed")
             .in(Focus.RETRIES)
-            .edit("KeyValues", "(add.hasMin() && sum < add.getMin())", "slot < 0"),
+            .edit(
+                "CounterOperation",
+                "(add.hasMin() && sum < add.getMin())",
+                "key.nextRevision() < 0"),
         Mutant.of(
                 "foreign-slots-served",
                 "design 6",

@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.operation;
 
 import com.google.protobuf.ByteString;
 import java.util.OptionalLong;

@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
 import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.MoveStatus;

@@ -1,5 +1,7 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.SlotRecord;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.slot.Slots;
@@ -14,16 +16,16 @@ import java.util.List;
  *
  * <p>Nothing updates a waiting entry. It is dropped on its return if its record has changed.
  */
-final class DeferredExpiry {
+public final class DeferredExpiry {
   /** Entries that return per log entry. */
   private static final int STEP = 256;
 
-  private final KvState state;
+  private final MovableState state;
 
   /** The slots that have entries. */
   private final BitSet slots = new BitSet();
 
-  DeferredExpiry(KvState state) {
+  DeferredExpiry(MovableState state) {
     this.state = state;
   }
 
@@ -42,7 +44,7 @@ final class DeferredExpiry {
     }
   }
 
-  void defer(ExpiryIndex.Due due, ExpiryIndex expiry) {
+  public void defer(ExpiryIndex.Due due, ExpiryIndex expiry) {
     expiry.remove(due.atMillis(), due.recordKey());
     byte[] atMillis = new byte[Long.BYTES];
     RecordKeys.putLong(atMillis, 0, due.atMillis());
@@ -51,12 +53,12 @@ final class DeferredExpiry {
   }
 
   /** Whether {@link #resume} has work. */
-  boolean canResume() {
+  public boolean canResume() {
     return nextFreeSlot() >= 0;
   }
 
   /** Returns some entries of slots that no move holds to the index. */
-  void resume(ExpiryIndex expiry) {
+  public void resume(ExpiryIndex expiry) {
     int left = STEP;
     for (int slot = nextFreeSlot(); slot >= 0 && left > 0; slot = nextFreeSlot()) {
       List<ExpiryIndex.Due> entries = read(slot, slot + 1, left + 1);
@@ -83,7 +85,7 @@ final class DeferredExpiry {
   }
 
   /** The first entries of the slots {@code [from, to)}. */
-  List<ExpiryIndex.Due> read(int from, int to, int limit) {
+  public List<ExpiryIndex.Due> read(int from, int to, int limit) {
     List<ExpiryIndex.Due> entries = new ArrayList<>();
     state.scanArea(
         KeyCodec.deferred(KeyCodec.slot(from)),

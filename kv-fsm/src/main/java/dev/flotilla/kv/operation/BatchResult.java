@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.operation;
 
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The results of a batch as its session stores them: {@code 0xFF { length answer }*}. An answer is
  * a {@link KeyResult}, or empty for a skipped write.
  */
-final class BatchResult {
+public final class BatchResult {
   /** No {@link KeyResult} begins with it. */
   private static final int MARKER = 0xFF;
 
@@ -19,14 +19,14 @@ final class BatchResult {
 
   private final RecordWriter writer;
 
-  BatchResult(int writes) {
+  public BatchResult(int writes) {
     writer = new RecordWriter(1 + 5 * writes).writeByte(MARKER);
   }
 
   /**
    * @param result null for a skipped write
    */
-  void add(@Nullable KeyResult result) {
+  public void add(@Nullable KeyResult result) {
     if (result == null) {
       writer.writeNumber(0);
     } else {
@@ -35,16 +35,16 @@ final class BatchResult {
     }
   }
 
-  byte[] encode() {
+  public byte[] encode() {
     return writer.toArray();
   }
 
   /** Whether a stored answer is that of a batch. */
-  static boolean isOfBatch(byte[] answer) {
+  public static boolean isOfBatch(byte[] answer) {
     return (answer[0] & 0xFF) == MARKER;
   }
 
-  static CommandResult toProto(byte[] stored) {
+  public static CommandResult toProto(byte[] stored) {
     CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
     RecordReader reader = new RecordReader(stored);
     reader.readByte();

@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

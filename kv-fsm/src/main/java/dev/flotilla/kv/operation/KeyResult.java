@@ -1,6 +1,7 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.operation;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -10,28 +11,42 @@ import dev.flotilla.proto.kv.v1.Status;
  * The result of a command that was executed on its key. Sessions store all fields, so that a
  * duplicate command gets the same bytes.
  *
- * @param number the counter's value or the value's size if the code has one; otherwise 0
+ * @param number 0 unless the code has one
  * @param value empty unless the code has one
  */
-record KeyResult(Code code, long revision, boolean existed, long number, ByteString value) {
-  /** The ordinal is stored: append new codes at the end. */
-  enum Code {
-    OK,
-    CONDITION_FAILED,
-    ADDED,
-    OUT_OF_BOUNDS,
-    NOT_A_NUMBER,
-    VALUE,
-    VALUE_TOO_LARGE;
+public record KeyResult(Code code, long revision, boolean existed, long number, ByteString value) {
+  /**
+   * The largest value a command returns. Small, because a session stores results and is rewritten
+   * on each command of its client.
+   */
+  public static final int MAX_VALUE_BYTES = 16 << 10;
+
+  /** A status, and what comes with it. The ordinal is stored: append new codes at the end. */
+  public enum Code {
+    OK(Status.STATUS_OK, false),
+    CONDITION_FAILED(Status.STATUS_CONDITION_FAILED, false),
+    NUMBER(Status.STATUS_OK, true),
+    OUT_OF_BOUNDS(Status.STATUS_OUT_OF_BOUNDS, true),
+    NOT_A_NUMBER(Status.STATUS_NOT_A_NUMBER, false),
+    VALUE(Status.STATUS_OK, false),
+    VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, true);
 
     private static final Code[] ALL = values();
+
+    private final Status status;
+    private final boolean hasNumber;
+
+    Code(Status status, boolean hasNumber) {
+      this.status = status;
+      this.hasNumber = hasNumber;
+    }
   }
 
-  KeyResult(Code code, long revision, boolean existed) {
+  public KeyResult(Code code, long revision, boolean existed) {
     this(code, revision, existed, 0);
   }
 
-  KeyResult(Code code, long revision, boolean existed, long number) {
+  public KeyResult(Code code, long revision, boolean existed, long number) {
     this(code, revision, existed, number, ByteString.EMPTY);
   }
 
@@ -39,16 +54,12 @@ record KeyResult(Code code, long revision, boolean existed, long number, ByteStr
     return new KeyResult(Code.VALUE, record.revision(), true, 0, record.value());
   }
 
-  private boolean hasNumber() {
-    return code == Code.ADDED || code == Code.OUT_OF_BOUNDS || code == Code.VALUE_TOO_LARGE;
-  }
-
   /**
    * Reads an answer written by {@link #encode}.
    *
    * @throws IllegalStateException when its code is unknown
    */
-  static KeyResult decode(byte[] bytes) {
+  public static KeyResult decode(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes);
     int packed = reader.readByte();
     if (packed >>> 1 >= Code.ALL.length) {
@@ -56,7 +67,7 @@ record KeyResult(Code code, long revision, boolean existed, long number, ByteStr
     }
     KeyResult answer =
         new KeyResult(Code.ALL[packed >>> 1], reader.readNumber(), (packed & 1) != 0);
-    if (answer.hasNumber()) {
+    if (answer.code.hasNumber) {
       return new KeyResult(answer.code, answer.revision, answer.existed, reader.readFixedLong());
     }
     return answer.code == Code.VALUE
@@ -65,29 +76,22 @@ record KeyResult(Code code, long revision, boolean existed, long number, ByteStr
         : answer;
   }
 
-  byte[] encode() {
+  public byte[] encode() {
     RecordWriter writer =
-        new RecordWriter(1 + RecordWriter.sizeOf(revision) + (hasNumber() ? 8 : 0) + value.size())
+        new RecordWriter(
+                1 + RecordWriter.sizeOf(revision) + (code.hasNumber ? 8 : 0) + value.size())
             .writeByte(code.ordinal() << 1 | (existed ? 1 : 0))
             .writeNumber(revision);
-    if (hasNumber()) {
+    if (code.hasNumber) {
       writer.writeFixedLong(number);
     }
     return writer.writeBytes(value).toArray();
   }
 
-  CommandResult toProto() {
-    Status status =
-        switch (code) {
-          case OK, ADDED, VALUE -> Status.STATUS_OK;
-          case CONDITION_FAILED -> Status.STATUS_CONDITION_FAILED;
-          case OUT_OF_BOUNDS -> Status.STATUS_OUT_OF_BOUNDS;
-          case NOT_A_NUMBER -> Status.STATUS_NOT_A_NUMBER;
-          case VALUE_TOO_LARGE -> Status.STATUS_VALUE_TOO_LARGE;
-        };
+  public CommandResult toProto() {
     CommandResult.Builder result =
         CommandResult.newBuilder()
-            .setStatus(status)
+            .setStatus(code.status)
             .setRevision(revision)
             .setExisted(existed)
             .setNumber(number);

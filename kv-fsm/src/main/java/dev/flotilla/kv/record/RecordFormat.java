@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.record;
 
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.RecordReader;
@@ -23,7 +23,7 @@ import dev.flotilla.kv.state.StateDigest;
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code
  * fingerprint code&lt;&lt;1|existed (1) revision [number (8)] [value]}; that of a batch has a
- * {@link BatchResult} after the fingerprint. Numbers in keys are big endian, so that keys sort by
+ * {@code BatchResult} after the fingerprint. Numbers in keys are big endian, so that keys sort by
  * number. Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times
  * are milliseconds of the replicated clock, 0 = never.
  *
@@ -38,22 +38,22 @@ import dev.flotilla.kv.state.StateDigest;
  * as it is; {@code changes} is the distance from the revision to the last change of either kind.
  * All are independent of the Raft index and stay comparable when the slot moves.
  */
-final class RecordFormat {
-  static final int VERSION = 2;
+public final class RecordFormat {
+  public static final int VERSION = 2;
 
   /** Longest time to live. Keeps sums of times far from overflow. */
-  static final long MAX_TTL_MILLIS = 100L * 366 * 24 * 3_600 * 1_000;
+  public static final long MAX_TTL_MILLIS = 100L * 366 * 24 * 3_600 * 1_000;
 
   private RecordFormat() {}
 
-  static byte[] slotRecord(long slotRevision) {
+  public static byte[] slotRecord(long slotRevision) {
     return new RecordWriter(1 + RecordWriter.sizeOf(slotRevision))
         .writeByte(VERSION)
         .writeNumber(slotRevision)
         .toArray();
   }
 
-  static long slotRevision(byte[] slotRecord) {
+  public static long slotRevision(byte[] slotRecord) {
     return new RecordReader(slotRecord, VERSION).readNumber();
   }
 }

@@ -1,12 +1,15 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
-import static dev.flotilla.kv.MoveAnswers.badSlots;
-import static dev.flotilla.kv.MoveAnswers.ok;
-import static dev.flotilla.kv.MoveAnswers.past;
-import static dev.flotilla.kv.MoveAnswers.refused;
+import static dev.flotilla.kv.move.MoveAnswers.badSlots;
+import static dev.flotilla.kv.move.MoveAnswers.ok;
+import static dev.flotilla.kv.move.MoveAnswers.past;
+import static dev.flotilla.kv.move.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.kv.Transfer.Phase;
+import dev.flotilla.kv.move.Transfer.Phase;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.SlotRecord;
 import dev.flotilla.proto.kv.v1.Export;
 import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.MoveResult;
@@ -19,18 +22,18 @@ import dev.flotilla.proto.kv.v1.Survey;
 import java.util.BitSet;
 
 /** Answers the queries of a move. They reveal sessions, so no client may ask them. */
-final class MoveQueries {
+public final class MoveQueries {
   private static final int MAX_PAGE_BYTES = 1 << 20;
   private static final int SURVEY_RECORDS = 4_096;
   private static final int SURVEY_BYTES = 4 << 20;
 
-  private final KvState state;
+  private final MovableState state;
 
-  MoveQueries(KvState state) {
+  public MoveQueries(MovableState state) {
     this.state = state;
   }
 
-  MoveResult execute(MoveQuery query, long groupMillis) {
+  public MoveResult execute(MoveQuery query, long groupMillis) {
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
     MoveResult.Builder result =
         switch (query.getOpCase()) {
@@ -42,10 +45,10 @@ final class MoveQueries {
     return result.setClockMillis(nowMillis).setRequests(state.requests()).build();
   }
 
-  SlotReport report() {
+  public SlotReport report() {
     return SlotReport.newBuilder()
-        .setEpoch(state.slotTable().epoch())
-        .setOwned(ByteString.copyFrom(state.slotTable().toBitmap()))
+        .setEpoch(state.epoch())
+        .setOwned(ByteString.copyFrom(state.ownedBitmap()))
         .setOutgoing(state.transfers().outgoing().toProto())
         .setIncoming(state.transfers().incoming().toProto())
         .setAppliedIndex(state.applied().index())
@@ -67,7 +70,7 @@ final class MoveQueries {
       if (export.getPage() != 1) {
         return refused("its leader has changed or restarted");
       }
-      if (!state.slotTable().ownsAll(slots)) {
+      if (!state.ownsAll(slots)) {
         return refused("it does not own the slots");
       }
       exporter = new Exporter(id, slots);
@@ -116,9 +119,7 @@ final class MoveQueries {
         size = result.addSizesBuilder().setSlot(slot);
       }
       size.setBytes(size.getBytes() + record.bytes());
-      if (KeyCodec.typeOf(record.key()) == KeyCodec.TYPE_DATA) {
-        size.setKeys(size.getKeys() + 1);
-      }
+      size.setKeys(size.getKeys() + RecordKind.of(record.key()).countedKeys());
       digest += record.digest();
     }
     return result.setDigest(digest);

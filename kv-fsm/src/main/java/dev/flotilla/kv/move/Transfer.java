@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordReader;
@@ -17,7 +17,7 @@ import java.util.List;
  * @param frozenIndex the source's log index of the Freeze
  * @param cursor the highest imported key, or the key at which Trim continues
  */
-record Transfer(
+public record Transfer(
     long id,
     Phase phase,
     BitSet slots,
@@ -28,7 +28,7 @@ record Transfer(
 
   static final Transfer NONE = done(0);
 
-  enum Phase {
+  public enum Phase {
     DONE,
     /** At the target. */
     COPYING,
@@ -45,7 +45,7 @@ record Transfer(
   private static final List<Phase> STORED =
       List.of(Phase.DONE, Phase.COPYING, Phase.READY, Phase.FROZEN, Phase.RELEASED, Phase.TRIMMING);
 
-  static Transfer done(long id) {
+  public static Transfer done(long id) {
     return of(id, Phase.DONE, new BitSet(), 0);
   }
 

@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -14,15 +14,16 @@ import dev.flotilla.kv.state.RecordWriter;
  * @param expiresAtMillis on the replicated clock; 0 = never
  * @param valueOffset offset of the value in {@code bytes}
  */
-record DataRecord(
+public record DataRecord(
     long revision,
     long createRevision,
     long changeRevision,
     long expiresAtMillis,
     byte[] bytes,
-    int valueOffset) {
+    int valueOffset)
+    implements StoredValue {
 
-  static DataRecord parse(byte[] bytes) {
+  public static DataRecord parse(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes, RecordFormat.VERSION);
     long revision = reader.readNumber();
     long createRevision = reader.readNumber();
@@ -33,11 +34,11 @@ record DataRecord(
   }
 
   /** The same value with another expiry. */
-  byte[] touched(long changeRevision, long expiresAtMillis) {
-    return encode(revision, createRevision, changeRevision, expiresAtMillis, value());
+  public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
+    return of(revision, createRevision, changeRevision, expiresAtMillis, value());
   }
 
-  static byte[] encode(
+  public static DataRecord of(
       long revision,
       long createRevision,
       long changeRevision,
@@ -50,25 +51,34 @@ record DataRecord(
             + RecordWriter.sizeOf(changeRevision - revision)
             + RecordWriter.sizeOf(expiresAtMillis)
             + value.size();
-    return new RecordWriter(size)
-        .writeByte(RecordFormat.VERSION)
-        .writeNumber(revision)
-        .writeNumber(createRevision)
-        .writeNumber(changeRevision - revision)
-        .writeNumber(expiresAtMillis)
-        .writeBytes(value)
-        .toArray();
+    byte[] bytes =
+        new RecordWriter(size)
+            .writeByte(RecordFormat.VERSION)
+            .writeNumber(revision)
+            .writeNumber(createRevision)
+            .writeNumber(changeRevision - revision)
+            .writeNumber(expiresAtMillis)
+            .writeBytes(value)
+            .toArray();
+    return new DataRecord(
+        revision,
+        createRevision,
+        changeRevision,
+        expiresAtMillis,
+        bytes,
+        bytes.length - value.size());
   }
 
-  boolean isLive(long clockMillis) {
+  public boolean isLive(long clockMillis) {
     return expiresAtMillis == 0 || clockMillis < expiresAtMillis;
   }
 
-  int valueBytes() {
+  @Override
+  public int valueBytes() {
     return bytes.length - valueOffset;
   }
 
-  ByteString value() {
+  public ByteString value() {
     return UnsafeByteOperations.unsafeWrap(bytes, valueOffset, valueBytes());
   }
 }

@@ -1,7 +1,10 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.SlotRecord;
+import dev.flotilla.kv.state.ReplicatedState;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -30,7 +33,8 @@ final class SlotScan {
    *
    * @param from {@link #next} of the previous step; empty for the first
    */
-  static SlotScan of(KvState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
+  static SlotScan of(
+      ReplicatedState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
     SlotScan scan = new SlotScan(maxRecords, maxBytes);
     byte[] resumeAt = from.size() < KeyCodec.HEAD_BYTES ? KeyCodec.slot(0) : from.toByteArray();
     int first = KeyCodec.slotOf(resumeAt);

@@ -1,6 +1,9 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.SlotRecord;
+import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Page;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -85,7 +88,7 @@ final class Exporter {
     return last;
   }
 
-  void advance(KvState state, int maxBytes) {
+  void advance(ReplicatedState state, int maxBytes) {
     List<SlotRecord> records = new ArrayList<>();
     int maxRecords = Math.max(1, maxBytes / MIN_RECORD_BYTES);
     if (scanned || trackedBytes > MAX_TRACKED_BYTES / 2) {
@@ -105,7 +108,8 @@ final class Exporter {
             .build();
   }
 
-  private void takeChanges(KvState state, int maxRecords, int maxBytes, List<SlotRecord> records) {
+  private void takeChanges(
+      ReplicatedState state, int maxRecords, int maxBytes, List<SlotRecord> records) {
     long bytes = 0;
     Iterator<Map.Entry<ByteBuffer, Integer>> changes = changed.entrySet().iterator();
     while (changes.hasNext() && records.size() < maxRecords) {

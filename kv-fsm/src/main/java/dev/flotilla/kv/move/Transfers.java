@@ -1,10 +1,11 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
+import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /** A group's last move in each direction. */
-record Transfers(Transfer outgoing, Transfer incoming) {
+public record Transfers(Transfer outgoing, Transfer incoming) {
   static final Transfers NONE = new Transfers(Transfer.NONE, Transfer.NONE);
 
   Transfers withOutgoing(Transfer transfer) {
@@ -16,17 +17,17 @@ record Transfers(Transfer outgoing, Transfer incoming) {
   }
 
   /** Whether the group has taken part in a move. */
-  boolean any() {
+  public boolean any() {
     return outgoing.id() != 0 || incoming.id() != 0;
   }
 
   /** Whether the slot's records belong to a move, so that nothing else may change them. */
-  boolean holds(int slot) {
+  public boolean holds(int slot) {
     return outgoing.slots().get(slot) || incoming.slots().get(slot);
   }
 
   /** Whether the slot is between two groups. */
-  boolean pauses(int slot) {
+  public boolean pauses(int slot) {
     return (outgoing.awaitsDecision() && outgoing.slots().get(slot))
         || (incoming.awaitsDecision() && incoming.slots().get(slot));
   }
@@ -35,11 +36,11 @@ record Transfers(Transfer outgoing, Transfer incoming) {
    * Whether any slot is between two groups. A sealed import counts, because the group's other move
    * may raise its epoch above that of the import before the import is activated.
    */
-  boolean frozen() {
+  public boolean frozen() {
     return outgoing.awaitsDecision() || incoming.awaitsDecision();
   }
 
-  byte[] encode() {
+  public byte[] encode() {
     RecordWriter writer = new RecordWriter(64).writeByte(RecordFormat.VERSION);
     outgoing.writeTo(writer);
     incoming.writeTo(writer);

@@ -1,14 +1,17 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.move;
 
-import static dev.flotilla.kv.MoveAnswers.badSlots;
-import static dev.flotilla.kv.MoveAnswers.busyWith;
-import static dev.flotilla.kv.MoveAnswers.ok;
-import static dev.flotilla.kv.MoveAnswers.past;
-import static dev.flotilla.kv.MoveAnswers.refused;
+import static dev.flotilla.kv.move.MoveAnswers.badSlots;
+import static dev.flotilla.kv.move.MoveAnswers.busyWith;
+import static dev.flotilla.kv.move.MoveAnswers.ok;
+import static dev.flotilla.kv.move.MoveAnswers.past;
+import static dev.flotilla.kv.move.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.kv.Transfer.Phase;
-import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.move.Transfer.Phase;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.record.SlotRecord;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Activate;
@@ -26,22 +29,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Executes the steps of a move, on either side. Steps may come twice, late or out of order. */
-final class MoveExecutor {
+public final class MoveExecutor {
   private static final int TRIM_RECORDS = 1_000;
   private static final int TRIM_BYTES = 4 << 20;
 
-  private final KvState state;
+  private final MovableState state;
   private final SessionTable sessions;
-  private final ExpiryIndex expiry;
+  private final RecordStore store;
 
-  MoveExecutor(KvState state, SessionTable sessions, ExpiryIndex expiry) {
+  public MoveExecutor(MovableState state, SessionTable sessions, RecordStore store) {
     this.state = state;
     this.sessions = sessions;
-    this.expiry = expiry;
+    this.store = store;
   }
 
   /** Null if the bytes are no step that this version knows. */
-  static @Nullable MoveCommand parse(byte[] bytes) {
+  public static @Nullable MoveCommand parse(byte[] bytes) {
     MoveCommand command = Messages.parse(MoveCommand.parser(), bytes);
     return command == null || command.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET
         ? null
@@ -49,12 +52,12 @@ final class MoveExecutor {
   }
 
   /** Only pages need space. A group with a full disk must be able to give slots away. */
-  static boolean freesSpace(byte[] bytes) {
+  public static boolean freesSpace(byte[] bytes) {
     MoveCommand command = parse(bytes);
     return command != null && !command.hasImportPage();
   }
 
-  MoveResult execute(MoveCommand command) {
+  public MoveResult execute(MoveCommand command) {
     return step(command).setClockMillis(state.clockMillis()).build();
   }
 
@@ -63,7 +66,7 @@ final class MoveExecutor {
     if (id <= 0) {
       return refused("the move's id is out of range");
     }
-    if (state.slotTable().epoch() == 0) {
+    if (state.epoch() == 0) {
       return refused("it has no settings yet");
     }
     return switch (command.getStepCase()) {
@@ -91,12 +94,12 @@ final class MoveExecutor {
     if (slots == null) {
       return badSlots();
     }
-    if (!state.slotTable().ownsAll(slots)) {
+    if (!state.ownsAll(slots)) {
       return refused("it does not own the slots");
     }
     // Otherwise sessions are written at the end of the batch, which may include the Trim.
     sessions.flush();
-    setOutgoing(Transfer.of(id, Phase.FROZEN, slots, state.history().index()));
+    setOutgoing(Transfer.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();
   }
 
@@ -105,7 +108,7 @@ final class MoveExecutor {
     if (!outgoing.is(id, Phase.FROZEN)) {
       return id <= outgoing.id() ? past() : refused("it has not frozen the slots");
     }
-    state.assign(state.slotTable().without(outgoing.slots(), release.getEpoch()));
+    state.release(outgoing.slots(), release.getEpoch());
     setOutgoing(Transfer.of(id, Phase.RELEASED, outgoing.slots(), outgoing.frozenIndex()));
     state.setExporter(null);
     return ok();
@@ -151,7 +154,7 @@ final class MoveExecutor {
   }
 
   private boolean isInUse(int slot) {
-    return state.slotTable().owns(slot)
+    return state.owns(slot)
         || state.transfers().holds(slot)
         || state.get(KeyCodec.slot(slot)) != null;
   }
@@ -207,16 +210,14 @@ final class MoveExecutor {
           ? past()
           : refused("it has no sealed copy of the slots");
     }
-    state.assign(state.slotTable().with(incoming.slots(), activate.getEpoch()));
     setIncoming(Transfer.done(id));
-    state
-        .history()
-        .mark(
-            MovedIn.newBuilder()
-                .setSource(activate.getSource())
-                .setFrozenIndex(incoming.frozenIndex())
-                .setEpoch(activate.getEpoch())
-                .build());
+    state.acquire(
+        incoming.slots(),
+        MovedIn.newBuilder()
+            .setSource(activate.getSource())
+            .setFrozenIndex(incoming.frozenIndex())
+            .setEpoch(activate.getEpoch())
+            .build());
     return ok();
   }
 
@@ -268,19 +269,12 @@ final class MoveExecutor {
    * @return the change of the digest
    */
   private long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
-    long wasDueMillis = new SlotRecord(key, before).indexedAtMillis();
-    if (wasDueMillis != 0) {
-      expiry.remove(wasDueMillis, key);
+    RecordKind kind = RecordKind.of(key);
+    if (kind.isCached()) {
+      state.forgetCached(KeyCodec.slotOf(key));
     }
-    long dueMillis = new SlotRecord(key, after).indexedAtMillis();
-    if (dueMillis != 0) {
-      expiry.add(dueMillis, key);
-    }
-    if (KeyCodec.typeOf(key) == KeyCodec.TYPE_DATA) {
-      return state.replaceDataRecord(key, before == null ? null : DataRecord.parse(before), after);
-    }
-    state.forgetCached(KeyCodec.slotOf(key));
-    return state.replace(key, before, after);
+    return store.replace(
+        key, before == null ? null : kind.parse(before), after == null ? null : kind.parse(after));
   }
 
   private void setOutgoing(Transfer transfer) {

@@ -1,48 +1,39 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
-import dev.flotilla.kv.state.Session;
 import dev.flotilla.kv.state.StateDigest;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of a slot as it is stored: its revision, a session or a key. A page of a move is a
- * sequence of {@code keyLength key present(1) [valueLength value]}.
+ * A record of a slot as it is stored, of any {@link RecordKind}. A page of a move is a sequence of
+ * {@code keyLength key present(1) [valueLength value]}.
  *
  * @param value null for a deleted record
  */
-record SlotRecord(byte[] key, byte @Nullable [] value) {
+public record SlotRecord(byte[] key, byte @Nullable [] value) {
   /** Upper limit of what a page adds to each record. */
   private static final int FRAME_BYTES = 8;
 
   /** An upper limit of its size in a page. */
-  int bytes() {
+  public int bytes() {
     return FRAME_BYTES + key.length + (value == null ? 0 : value.length);
   }
 
-  long digest() {
+  public long digest() {
     return StateDigest.change(key, null, value);
   }
 
   /** The time of its entry in the expiry index; 0 = it has none. */
-  long indexedAtMillis() {
-    if (value == null) {
-      return 0;
-    }
-    return switch (KeyCodec.typeOf(key)) {
-      case KeyCodec.TYPE_SLOT -> 0;
-      case KeyCodec.TYPE_SESSION -> Session.indexedAtMillis(value);
-      case KeyCodec.TYPE_DATA -> DataRecord.parse(value).expiresAtMillis();
-      default -> throw new IllegalStateException("unknown type " + KeyCodec.typeOf(key));
-    };
+  public long indexedAtMillis() {
+    return value == null ? 0 : RecordKind.of(key).parse(value).expiresAtMillis();
   }
 
-  static ByteString encode(List<SlotRecord> records) {
+  public static ByteString encode(List<SlotRecord> records) {
     RecordWriter writer = new RecordWriter(records.stream().mapToInt(SlotRecord::bytes).sum());
     for (SlotRecord record : records) {
       writer.writeNumber(record.key.length).writeBytes(record.key);
@@ -55,7 +46,7 @@ record SlotRecord(byte[] key, byte @Nullable [] value) {
     return UnsafeByteOperations.unsafeWrap(writer.toArray());
   }
 
-  static List<SlotRecord> decode(ByteString page) {
+  public static List<SlotRecord> decode(ByteString page) {
     RecordReader reader = new RecordReader(page.toByteArray());
     List<SlotRecord> records = new ArrayList<>();
     while (!reader.atEnd()) {

@@ -1,0 +1,61 @@
+package dev.flotilla.kv.operation;
+
+import com.dynatrace.hash4j.hashing.HashStream64;
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+
+/**
+ * A 32-bit hash of a command, stored in its session. The hash covers fields, not encoded bytes:
+ * replicas and clients of different versions may encode the same command differently.
+ */
+public final class CommandFingerprint {
+  private static final Hasher64 XXH3 = Hashing.xxh3_64();
+
+  private final HashStream64 hash = XXH3.hashStream();
+
+  private CommandFingerprint() {}
+
+  /**
+   * @param command with an operation on a key, or a batch
+   */
+  public static int of(Command command) {
+    CommandFingerprint fingerprint = new CommandFingerprint();
+    fingerprint.addOperation(command);
+    for (Command write : command.getBatch().getCommandsList()) {
+      fingerprint.addOperation(write);
+    }
+    return (int) fingerprint.hash.getAsLong();
+  }
+
+  private void addOperation(Command command) {
+    hash.putInt(command.getOpCase().getNumber());
+    KeyOperation operation = KeyOperations.of(command);
+    // A batch skips all others, so their fields do not matter.
+    if (operation != null) {
+      operation.fingerprint(command, this);
+    }
+  }
+
+  CommandFingerprint add(ByteString bytes) {
+    hash.putByteArray(bytes.toByteArray());
+    return this;
+  }
+
+  CommandFingerprint add(long number) {
+    hash.putLong(number);
+    return this;
+  }
+
+  CommandFingerprint add(boolean flag) {
+    hash.putBoolean(flag);
+    return this;
+  }
+
+  CommandFingerprint add(Condition condition) {
+    hash.putInt(condition.getTestCase().getNumber()).putLong(condition.getRevisionIs());
+    return this;
+  }
+}

@@ -1,0 +1,62 @@
+package dev.flotilla.kv.operation;
+
+import dev.flotilla.kv.operation.KeyResult.Code;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.proto.kv.v1.Add;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.OptionalLong;
+
+/** Treats a value as a {@link DecimalCounter}. */
+enum CounterOperation implements KeyOperation {
+  /** An overflow of 64 bits is reported like a violated bound. */
+  ADD {
+    @Override
+    public CommandOperation description() {
+      return CommandOperation.ADD;
+    }
+
+    @Override
+    public long ttlMillis(Command command) {
+      return command.getAdd().getTtlMillis();
+    }
+
+    @Override
+    public int maxValueBytes(Command command) {
+      return DecimalCounter.MAX_BYTES;
+    }
+
+    @Override
+    public void fingerprint(Command command, CommandFingerprint fingerprint) {
+      Add add = command.getAdd();
+      fingerprint.add(add.getKey()).add(add.getTtlMillis()).add(add.getDelta());
+      fingerprint.add(add.hasMin()).add(add.getMin());
+      fingerprint.add(add.hasMax()).add(add.getMax());
+    }
+
+    @Override
+    public Evaluation evaluate(Command command, KeyState key) {
+      Add add = command.getAdd();
+      DataRecord current = key.live();
+      OptionalLong counter =
+          current == null ? OptionalLong.of(0) : DecimalCounter.parse(current.value());
+      if (counter.isEmpty()) {
+        return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0);
+      }
+      long before = counter.getAsLong();
+      long sum = before + add.getDelta();
+      boolean overflow = ((before ^ sum) & (add.getDelta() ^ sum)) < 0;
+      if (overflow
+          || (add.hasMin() && sum < add.getMin())
+          || (add.hasMax() && sum > add.getMax())) {
+        return Evaluation.unchanged(key, Code.OUT_OF_BOUNDS, before);
+      }
+      long expiresAtMillis =
+          current == null ? key.expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
+      DataRecord record = key.withValue(DecimalCounter.toBytes(sum), expiresAtMillis, 0);
+      return new Evaluation(
+          KeyWrite.ofValue(record),
+          new KeyResult(Code.NUMBER, record.revision(), current != null, sum));
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package dev.flotilla.kv.operation;
+
+import dev.flotilla.kv.operation.KeyResult.Code;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.proto.operation.CommandOperation;
+
+/** Changes when a key expires. Its value and its revision stay as they are. */
+enum ExpiryOperation implements KeyOperation {
+  TOUCH {
+    @Override
+    public CommandOperation description() {
+      return CommandOperation.TOUCH;
+    }
+
+    @Override
+    public long ttlMillis(Command command) {
+      return command.getTouch().getTtlMillis();
+    }
+
+    @Override
+    public void fingerprint(Command command, CommandFingerprint fingerprint) {
+      Touch touch = command.getTouch();
+      fingerprint.add(touch.getKey()).add(touch.getCondition());
+      fingerprint.add(touch.getTtlMillis()).add(touch.getReturnValue());
+    }
+
+    @Override
+    public Evaluation evaluate(Command command, KeyState key) {
+      Touch touch = command.getTouch();
+      long expiresAtMillis = key.expiresAt(touch.getTtlMillis());
+      return Evaluation.ifPresent(
+          key,
+          touch.getCondition(),
+          touch.getReturnValue(),
+          current ->
+              new Evaluation(
+                  KeyWrite.ofExpiry(current.withExpiry(key.nextRevision(), expiresAtMillis)),
+                  key.result(Code.OK, 0)));
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package dev.flotilla.kv.operation;
+
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.EnumMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the execution of a command. */
+public final class KeyOperations {
+  private static final Map<CommandOperation, KeyOperation> ALL =
+      byDescription(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());
+
+  private KeyOperations() {}
+
+  /** Null unless the command is a write to one key. */
+  public static @Nullable KeyOperation of(Command command) {
+    return ALL.get(CommandOperation.of(command));
+  }
+
+  private static Map<CommandOperation, KeyOperation> byDescription(KeyOperation[]... families) {
+    Map<CommandOperation, KeyOperation> all = new EnumMap<>(CommandOperation.class);
+    for (KeyOperation[] family : families) {
+      for (KeyOperation operation : family) {
+        all.put(operation.description(), operation);
+      }
+    }
+    return all;
+  }
+}

@@ -1,0 +1,91 @@
+package dev.flotilla.kv.operation;
+
+import dev.flotilla.kv.operation.KeyResult.Code;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.operation.CommandOperation;
+import org.jspecify.annotations.Nullable;
+
+/** Writes and deletes whole values. */
+enum ValueOperation implements KeyOperation {
+  PUT {
+    @Override
+    public CommandOperation description() {
+      return CommandOperation.PUT;
+    }
+
+    @Override
+    public @Nullable String problem(Command command) {
+      long restored = command.getPut().getRestoredRevision();
+      return restored < 0 || restored > MAX_RESTORED_REVISION
+          ? "the revision is out of range"
+          : null;
+    }
+
+    @Override
+    public long ttlMillis(Command command) {
+      return command.getPut().getTtlMillis();
+    }
+
+    @Override
+    public void fingerprint(Command command, CommandFingerprint fingerprint) {
+      Put put = command.getPut();
+      fingerprint
+          .add(put.getKey())
+          .add(put.getTtlMillis())
+          .add(put.getCondition())
+          .add(put.getValue());
+      if (put.getRestoredRevision() != 0) {
+        fingerprint.add(put.getRestoredRevision());
+      }
+    }
+
+    @Override
+    public Evaluation evaluate(Command command, KeyState key) {
+      Put put = command.getPut();
+      if (!key.meets(put.getCondition())) {
+        return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
+      }
+      DataRecord record =
+          key.withValue(
+              put.getValue(), key.expiresAt(put.getTtlMillis()), put.getRestoredRevision());
+      return new Evaluation(
+          KeyWrite.ofValue(record), new KeyResult(Code.OK, record.revision(), key.live() != null));
+    }
+  },
+
+  DELETE {
+    @Override
+    public CommandOperation description() {
+      return CommandOperation.DELETE;
+    }
+
+    @Override
+    public boolean freesSpace() {
+      return true;
+    }
+
+    @Override
+    public void fingerprint(Command command, CommandFingerprint fingerprint) {
+      Delete delete = command.getDelete();
+      fingerprint.add(delete.getKey()).add(delete.getCondition()).add(delete.getReturnValue());
+    }
+
+    @Override
+    public Evaluation evaluate(Command command, KeyState key) {
+      Delete delete = command.getDelete();
+      long revision = key.nextRevision();
+      return Evaluation.ifPresent(
+          key,
+          delete.getCondition(),
+          delete.getReturnValue(),
+          _ ->
+              new Evaluation(KeyWrite.ofRemoval(revision), new KeyResult(Code.OK, revision, true)));
+    }
+  };
+
+  /** Keeps a slot's later revisions far from overflow. */
+  private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
+}

@@ -1,0 +1,162 @@
+package dev.flotilla.kv.record;
+
+import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.kv.state.Session;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The kinds of record in a slot, and how each is counted, indexed and expired. */
+public enum RecordKind {
+  SLOT_REVISION(0x00) {
+    @Override
+    public StoredValue parse(byte[] bytes) {
+      return new Bookkeeping(bytes, 0);
+    }
+
+    @Override
+    public boolean isCached() {
+      return true;
+    }
+  },
+
+  SESSION(0x10) {
+    @Override
+    public StoredValue parse(byte[] bytes) {
+      return new Bookkeeping(bytes, Session.indexedAtMillis(bytes));
+    }
+
+    @Override
+    public boolean isCached() {
+      return true;
+    }
+
+    @Override
+    void expire(ExpiryIndex.Due due, RecordStore store) {
+      store.sessions().sweep(due);
+    }
+  },
+
+  DATA(0x20) {
+    @Override
+    public StoredValue parse(byte[] bytes) {
+      return DataRecord.parse(bytes);
+    }
+
+    @Override
+    public int countedKeys() {
+      return 1;
+    }
+
+    @Override
+    public long countedBytes(byte[] key, StoredValue value) {
+      return (long) KeyCodec.userKeyBytes(key) + value.valueBytes();
+    }
+
+    @Override
+    byte[] indexKey(byte[] key) {
+      return KeyCodec.ordered(key);
+    }
+
+    @Override
+    public StoredValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
+      DataRecord record = DataRecord.parse(bytes);
+      return ttlShiftMillis != 0 && record.expiresAtMillis() > oldClockMillis
+          ? record.withExpiry(record.changeRevision(), record.expiresAtMillis() + ttlShiftMillis)
+          : record;
+    }
+
+    /** Reads already treat an expired key as absent, so no revision changes. */
+    @Override
+    void expire(ExpiryIndex.Due due, RecordStore store) {
+      DataRecord stored = store.data(due.recordKey());
+      if (stored == null || stored.expiresAtMillis() != due.atMillis()) {
+        throw new IllegalStateException("the expiry index names a key that does not expire then");
+      }
+      store.replace(due.recordKey(), stored, null);
+      store.reportExpired(due.recordKey(), stored.revision());
+    }
+  };
+
+  private static final @Nullable RecordKind[] BY_TYPE = new RecordKind[256];
+
+  static {
+    for (RecordKind kind : values()) {
+      BY_TYPE[kind.type] = kind;
+    }
+  }
+
+  /** The byte of a key that follows the slot. */
+  final int type;
+
+  RecordKind(int type) {
+    this.type = type;
+  }
+
+  /**
+   * @param key of a record in a slot
+   * @throws IllegalStateException when its type is unknown
+   */
+  public static RecordKind of(byte[] key) {
+    RecordKind kind = BY_TYPE[KeyCodec.typeOf(key)];
+    if (kind == null) {
+      throw new IllegalStateException("unknown type " + KeyCodec.typeOf(key));
+    }
+    return kind;
+  }
+
+  public abstract StoredValue parse(byte[] bytes);
+
+  /** What one record adds to the group's number of keys. */
+  public int countedKeys() {
+    return 0;
+  }
+
+  /** What the record adds to the group's size of keys and values. */
+  public long countedBytes(byte[] key, StoredValue value) {
+    return 0;
+  }
+
+  /** The key of the record's entry in an index other than that of expiry; null if it has none. */
+  byte @Nullable [] indexKey(byte[] key) {
+    return null;
+  }
+
+  /** Visits the keys of the record's entries in all indexes. */
+  public final void forEachIndexKey(byte[] key, StoredValue value, Consumer<byte[]> action) {
+    byte[] indexKey = indexKey(key);
+    if (indexKey != null) {
+      action.accept(indexKey);
+    }
+    if (value.expiresAtMillis() != 0) {
+      action.accept(RecordKeys.expiry(value.expiresAtMillis(), key));
+    }
+  }
+
+  /** Whether a replica remembers such records, and so must learn when a move replaces one. */
+  public boolean isCached() {
+    return false;
+  }
+
+  /**
+   * The value in a restored group.
+   *
+   * @param ttlShiftMillis postpones the deadlines of keys that were live at {@code oldClockMillis}
+   */
+  public StoredValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
+    return parse(bytes);
+  }
+
+  /** Handles a record whose entry in the expiry index is due, and removes or moves that entry. */
+  void expire(ExpiryIndex.Due due, RecordStore store) {
+    throw new IllegalStateException("the expiry index names an unknown record");
+  }
+
+  /** A value that holds nothing of a user's. */
+  private record Bookkeeping(byte[] bytes, long expiresAtMillis) implements StoredValue {
+    @Override
+    public int valueBytes() {
+      return 0;
+    }
+  }
+}

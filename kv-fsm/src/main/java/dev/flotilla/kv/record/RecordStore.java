@@ -1,0 +1,81 @@
+package dev.flotilla.kv.record;
+
+import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.kv.state.SessionTable;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Replaces and expires records of any kind, and keeps the counts and indexes in step with them. */
+public final class RecordStore {
+  private static final byte[] EMPTY = new byte[0];
+
+  private final ReplicatedState state;
+  private final ExpiryIndex expiry;
+  private final SessionTable sessions;
+  private final ObjLongConsumer<byte[]> onExpired;
+
+  /**
+   * @param onExpired gets the record's key and the revision of each user's key that expires
+   */
+  public RecordStore(
+      ReplicatedState state,
+      ExpiryIndex expiry,
+      SessionTable sessions,
+      ObjLongConsumer<byte[]> onExpired) {
+    this.state = state;
+    this.expiry = expiry;
+    this.sessions = sessions;
+    this.onExpired = onExpired;
+  }
+
+  /** The record of a user's key, even if it has expired. */
+  public @Nullable DataRecord data(byte[] key) {
+    byte[] bytes = state.get(key);
+    return bytes == null ? null : DataRecord.parse(bytes);
+  }
+
+  /**
+   * Replaces a record, without an event.
+   *
+   * @param before the current value, null when absent
+   * @param after null to delete
+   * @return the change of the digest
+   */
+  public long replace(byte[] key, @Nullable StoredValue before, @Nullable StoredValue after) {
+    RecordKind kind = RecordKind.of(key);
+    if (before != null) {
+      state.count(-kind.countedKeys(), -kind.countedBytes(key, before));
+      if (before.expiresAtMillis() != 0) {
+        expiry.remove(before.expiresAtMillis(), key);
+      }
+    }
+    if (after != null) {
+      state.count(kind.countedKeys(), kind.countedBytes(key, after));
+      if (after.expiresAtMillis() != 0) {
+        expiry.add(after.expiresAtMillis(), key);
+      }
+    }
+    byte[] indexKey = (before == null) == (after == null) ? null : kind.indexKey(key);
+    if (indexKey != null && after != null) {
+      state.staged().putNew(indexKey, EMPTY);
+    } else if (indexKey != null) {
+      state.staged().delete(indexKey);
+    }
+    return state.replace(
+        key, before == null ? null : before.bytes(), after == null ? null : after.bytes());
+  }
+
+  /** Handles a record whose entry in the expiry index is due. */
+  public void expire(ExpiryIndex.Due due) {
+    RecordKind.of(due.recordKey()).expire(due, this);
+  }
+
+  SessionTable sessions() {
+    return sessions;
+  }
+
+  void reportExpired(byte[] key, long revision) {
+    onExpired.accept(key, revision);
+  }
+}

@@ -1,0 +1,64 @@
+package dev.flotilla.kv.operation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.Message;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What every operation of kv.proto needs, including those that are still to come. */
+final class KeyOperationsTest {
+  private static final OneofDescriptor OPERATIONS =
+      Command.getDescriptor().getRealOneofs().getFirst();
+
+  @Test
+  void exactlyTheOperationsOnAKeyHaveAnExecution() {
+    assertThat(emptyCommands())
+        .isNotEmpty()
+        .allSatisfy(command ->
+            assertThat(KeyOperations.of(command) != null)
+                .isEqualTo(CommandOperation.of(command).isOnKey()));
+  }
+
+  /** Otherwise another command with a used number would be taken for a retry. */
+  @Test
+  void everyFieldOfAnOperationChangesItsFingerprint() {
+    List<Command> commands = new ArrayList<>();
+    for (Command command : emptyCommands()) {
+      if (CommandOperation.of(command).isOnKey()) {
+        FieldDescriptor operation = command.getOneofFieldDescriptor(OPERATIONS);
+        Message empty = (Message) command.getField(operation);
+        commands.add(command);
+        for (FieldDescriptor field : operation.getMessageType().getFields()) {
+          Message changed = empty.toBuilder().setField(field, someValue(field)).build();
+          commands.add(command.toBuilder().setField(operation, changed).build());
+        }
+      }
+    }
+    assertThat(commands).map(CommandFingerprint::of).isNotEmpty().doesNotHaveDuplicates();
+  }
+
+  private static List<Command> emptyCommands() {
+    Command none = Command.getDefaultInstance();
+    return OPERATIONS.getFields().stream()
+        .map(field -> none.toBuilder().setField(field, none.getField(field)).build())
+        .toList();
+  }
+
+  private static Object someValue(FieldDescriptor field) {
+    return switch (field.getJavaType()) {
+      case LONG -> 1L;
+      case BOOLEAN -> true;
+      case BYTE_STRING -> ByteString.copyFromUtf8("x");
+      case MESSAGE -> Condition.newBuilder().setPresent(true).build();
+      default -> throw new AssertionError("add a value for " + field.getFullName());
+    };
+  }
+}
