@@ -14,9 +14,10 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Prints a module's test summary: counts, skipped tests with reasons, and {@code TestReporter}
- * entries. Captures all other output and prints it only when a test fails. JUnit loads this
- * listener through the ServiceLoader.
+ * Prints a module's test summary: counts, each class's time, skipped tests with reasons, and {@code
+ * TestReporter} entries. Captures all other output and prints it only when a test fails. The times
+ * also go to the file that {@code FLOTILLA_TEST_TIMES} names. JUnit loads this listener through the
+ * ServiceLoader.
  */
 public final class TestReport implements TestExecutionListener {
   private static final int MAX_BYTES = 256 * 1024;
@@ -26,7 +27,12 @@ public final class TestReport implements TestExecutionListener {
   private final PrintStream err = System.err;
   private final AtomicInteger passed = new AtomicInteger();
   private final AtomicInteger failed = new AtomicInteger();
+  private final AtomicInteger skipped = new AtomicInteger();
+  private final ClassTimes times = new ClassTimes();
   private long startNanos;
+
+  /** The clock and the counts when the running class began. Classes run one at a time. */
+  private ClassTimes.Row before = new ClassTimes.Row("", 0, 0, 0, 0);
 
   @Override
   public void testPlanExecutionStarted(TestPlan plan) {
@@ -41,11 +47,16 @@ public final class TestReport implements TestExecutionListener {
     System.setOut(out);
     System.setErr(err);
     out.printf(
-        "%-14s %5d tests passed, %d failed, %d s%n",
+        "%-14s %5d tests passed, %d failed, %d s%n%s%n",
         Path.of("").toAbsolutePath().getFileName(),
         passed.get(),
         failed.get(),
-        (System.nanoTime() - startNanos) / 1_000_000_000);
+        (System.nanoTime() - startNanos) / 1_000_000_000,
+        String.join(System.lineSeparator(), times.lines()));
+    String file = System.getenv("FLOTILLA_TEST_TIMES");
+    if (file != null) {
+      times.appendTo(Path.of(file));
+    }
   }
 
   @Override
@@ -53,10 +64,22 @@ public final class TestReport implements TestExecutionListener {
     if (test.getSource().orElse(null) instanceof ClassSource) {
       recent.take();
     }
+    if (isTopLevelClass(test)) {
+      before = new ClassTimes.Row("", seconds(), passed.get(), failed.get(), skipped.get());
+    }
+  }
+
+  private static boolean isTopLevelClass(TestIdentifier test) {
+    return test.getUniqueIdObject().getLastSegment().getType().equals("class");
+  }
+
+  private double seconds() {
+    return (System.nanoTime() - startNanos) / 1e9;
   }
 
   @Override
   public void executionSkipped(TestIdentifier test, String reason) {
+    skipped.incrementAndGet();
     out.println("skipped: " + test.getLegacyReportingName() + ": " + reason);
   }
 
@@ -77,6 +100,15 @@ public final class TestReport implements TestExecutionListener {
         out.println(recent.take());
         out.println("--- end of the output of " + test.getLegacyReportingName());
       }
+    }
+    if (isTopLevelClass(test)) {
+      times.add(
+          new ClassTimes.Row(
+              test.getLegacyReportingName().replaceFirst(".*\\.", ""),
+              seconds() - before.seconds(),
+              passed.get() - before.passed(),
+              failed.get() - before.failed(),
+              skipped.get() - before.skipped()));
     }
   }
 
