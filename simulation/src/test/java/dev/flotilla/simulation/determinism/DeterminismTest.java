@@ -2,6 +2,7 @@ package dev.flotilla.simulation.determinism;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.backup.write.Pruner;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.kv.KvStateMachine;
@@ -46,6 +47,7 @@ final class DeterminismTest {
           "dev/flotilla/client/meta/",
           "dev/flotilla/client/history/",
           "dev/flotilla/control/",
+          "dev/flotilla/backup/",
           "dev/flotilla/slot/",
           "dev/flotilla/simulation/",
           "dev/flotilla/history/");
@@ -79,6 +81,9 @@ final class DeterminismTest {
             "SourceNodes", "SourceRetries", "Renewal", "GrpcWriterLease", "GrpcClusterSource")) {
       OUTSIDE.put("dev/flotilla/control/source/" + client, "waits for a real cluster");
     }
+    OUTSIDE.put("dev/flotilla/backup/storage/FolderTarget", "keeps real files");
+    OUTSIDE.put("dev/flotilla/backup/restore/SnapshotSource", "reads a real file");
+    OUTSIDE.put("dev/flotilla/backup/grpc/GrpcRecoveryPorts", "waits for a real cluster");
     OUTSIDE.put("dev/flotilla/control/cluster/Diagnosis", "explains a real cluster to people");
     OUTSIDE.put("dev/flotilla/simulation/SimulateCommand", "tells people how fast it goes");
   }
@@ -92,6 +97,14 @@ final class DeterminismTest {
         "dev/flotilla/history/Search may order a hash table by the hash of"
             + " Ldev/flotilla/history/Search$Placed<TS;",
         memo);
+    HARMLESS.put(
+        "dev/flotilla/backup/format/ObjectStore refers to java/nio/file/AccessDeniedException",
+        "only words an error");
+    HARMLESS.put(
+        "dev/flotilla/backup/archive/ParallelWork uses"
+            + " java/util/concurrent/CompletableFuture.supplyAsync(Ljava/util/function/Supplier;"
+            + "Ljava/util/concurrent/Executor;)Ljava/util/concurrent/CompletableFuture;",
+        "is given an executor, and the simulator's runs each task at once");
   }
 
   private final SortedMap<String, ClassModel> ours = ours();
@@ -164,6 +177,7 @@ final class DeterminismTest {
               KvStateMachine.class,
               Router.class,
               ClusterDriver.class,
+              Pruner.class,
               Slots.class,
               Simulation.class)) {
         all.putAll(ClassFiles.besides(anchor));
