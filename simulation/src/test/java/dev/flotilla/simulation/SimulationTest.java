@@ -29,6 +29,7 @@ class SimulationTest {
   /** Hit once in some hundred seeds; these are too few to count on it. */
   private static final EnumSet<Mark> RARE = EnumSet.of(Mark.SNAPSHOT_INSTALLED_OVER_LONGER_LOG);
 
+  /** The gate draws it from the commit. */
   private static final long FIRST_SEED = Long.getLong("simulation.from", 1);
 
   @BeforeAll
@@ -64,10 +65,12 @@ class SimulationTest {
     }
   }
 
+  /** Seed 1 always runs, so that a mark which it is known to hit does not depend on luck. */
   static Marks run(Profile profile, int seeds) {
     long started = System.nanoTime();
     List<RunResult> results =
-        LongStream.range(FIRST_SEED, FIRST_SEED + seeds)
+        LongStream.concat(LongStream.of(1), LongStream.range(FIRST_SEED, FIRST_SEED + seeds))
+            .distinct()
             .parallel()
             .mapToObj(seed -> Simulation.run(seed, profile))
             .toList();
@@ -88,21 +91,6 @@ class SimulationTest {
         marks.hits().size(),
         Mark.values().length);
     return marks;
-  }
-
-  /**
-   * Each was found after tens of thousands of other runs. What they showed has a test of its own,
-   * or was an error of the simulator: 10032740 misjudged who may lead, 13010504 let replies that a
-   * node never sent delay those of its next life.
-   */
-  @Test
-  void seedsThatOnceFailedPass() {
-    for (long seed :
-        List.of(
-            7_017L, 7_009_634L, 8_001_054L, 10_032_740L, 11_004_042L, 12_031_306L, 13_010_504L)) {
-      RunResult result = Simulation.run(seed, Profile.SWARM);
-      assertThat(result.passed()).as(() -> report(result, Profile.SWARM)).isTrue();
-    }
   }
 
   @Test

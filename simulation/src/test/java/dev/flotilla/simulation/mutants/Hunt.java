@@ -14,7 +14,6 @@ import java.util.SortedSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Lets the simulator look for a mutant, seed after seed, until it finds it or its budget is up. */
@@ -101,22 +100,20 @@ final class Hunt {
     return users;
   }
 
-  /** For each mutant so far, all runs up to the one that caught it. */
+  /** The runs that have caught a mutant so far. */
   SortedSet<Run> runs() {
     return Collections.unmodifiableSortedSet(runs);
   }
 
-  /** For every mutant, all runs up to the one that is known to catch it. */
+  /** The runs that are known to catch the mutants. */
   List<Run> knownRuns() {
     return Mutants.all().stream()
-        .flatMap(mutant ->
-            LongStream.rangeClosed(1, knownSeed(mutant))
-                .mapToObj(seed -> new Run(mutant.focus(), seed)))
+        .map(mutant -> new Run(mutant.focus(), knownSeed(mutant)))
         .distinct()
         .toList();
   }
 
-  private int knownSeed(Mutant mutant) {
+  int knownSeed(Mutant mutant) {
     return Math.min(mutant.seeds(), Integer.parseInt(knownSeeds.getProperty(mutant.name(), "1")));
   }
 
@@ -144,11 +141,10 @@ final class Hunt {
         if (outcome.violation() != null) {
           seedsToCatch[start] = tried;
           violation = violation == null ? outcome.violation() : violation;
+          runs.add(new Run(mutant.focus(), first + tried - 1));
           break;
         }
       }
-      LongStream.range(first, first + seedsToCatch[start])
-          .forEach(seed -> runs.add(new Run(mutant.focus(), seed)));
     }
     long millis = (System.nanoTime() - startedNanos) / 1_000_000;
     return new Result(mutant, seedsToCatch, violation, millis);

@@ -16,9 +16,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -27,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * results are written to {@code target/mutants.md}.
  *
  * <p>{@code -Dmutants.starts=11} looks for each from so many places, far from each other, so that
- * the median means something; {@code -Dmutants.only=name,name} looks for some only.
+ * the median means something; {@code -Dmutants.only=name,name} looks for some only, and {@code
+ * -Dmutants.share=3/10} for every tenth from the third on.
  */
 final class MutantIT {
   private static final int PARALLEL = 2;
@@ -36,6 +39,8 @@ final class MutantIT {
       Arrays.stream(System.getProperty("mutants.only", "").split(","))
           .filter(name -> !name.isEmpty())
           .toList();
+
+  private static final String[] SHARE = System.getProperty("mutants.share", "1/1").split("/", 2);
 
   private final Logger logs = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
   private Level usualLevel = Level.INFO;
@@ -52,7 +57,7 @@ final class MutantIT {
   }
 
   @Test
-  void everyMutantIsCaughtAndTheCodeAsItIsIsNot() throws Exception {
+  void everyMutantIsCaughtAndTheCodeAsItIsIsNot(TestReporter reporter) throws Exception {
     Hunt hunt = new Hunt();
     List<Callable<Hunt.Result>> hunts = new ArrayList<>();
     for (Mutant mutant : mutants()) {
@@ -60,6 +65,17 @@ final class MutantIT {
     }
     List<Hunt.Result> results = inParallel(hunts);
     write(results);
+    reporter.publishEntry(
+        "%d of %d mutants caught"
+            .formatted(
+                results.stream().filter(result -> !result.survived()).count(), hunts.size()));
+    results.stream()
+        .filter(result -> !result.survived() && STARTS == 1)
+        .filter(result -> result.seedsToCatch()[0] != hunt.knownSeed(result.mutant()))
+        .forEach(result ->
+            reporter.publishEntry(
+                "for %s: %s=%d"
+                    .formatted(Hunt.KNOWN_SEEDS, result.mutant(), result.seedsToCatch()[0])));
     List<Hunt.Run> controls = new ArrayList<>(hunt.runs());
     controls.removeAll(hunt.knownRuns());
     assertThat(controls.parallelStream().flatMap(run -> run.control().stream()))
@@ -76,7 +92,10 @@ final class MutantIT {
   }
 
   private static List<Mutant> mutants() {
-    return Mutants.all().stream()
+    List<Mutant> all = Mutants.all();
+    int shares = Integer.parseInt(SHARE[1]);
+    return IntStream.iterate(Integer.parseInt(SHARE[0]) - 1, i -> i < all.size(), i -> i + shares)
+        .mapToObj(all::get)
         .filter(mutant -> ONLY.isEmpty() || ONLY.contains(mutant.name()))
         .toList();
   }
@@ -115,12 +134,6 @@ final class MutantIT {
     }
     Path target = Files.createDirectories(Path.of("target"));
     Files.writeString(target.resolve("mutants.md"), table);
-    Files.write(
-        target.resolve(Hunt.KNOWN_SEEDS),
-        results.stream()
-            .filter(result -> result.seedsToCatch()[0] > 1)
-            .map(result -> result.mutant().name() + "=" + result.seedsToCatch()[0])
-            .toList());
   }
 
   /** The median, and what it is the median of. */
