@@ -540,6 +540,7 @@
             <java>
               <includes>
                 <include>src/*/java/**/*.java</include>
+                <include>testing/src/main/java/**/*.java</include>
                 <include>disk/src/main/java/**/*.java</include>
                 <include>history/src/main/java/**/*.java</include>
                 <include>model/src/main/java/**/*.java</include>
@@ -631,6 +632,10 @@
           </testResource>
           <testResource>
             <directory>${test.support}/resources</directory>
+          </testResource>
+          <testResource>
+            <directory>${test.support}/filtered</directory>
+            <filtering>true</filtering>
           </testResource>
         </testResources>
         <plugins>

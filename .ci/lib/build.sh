@@ -1,0 +1,102 @@
+# shellcheck shell=bash
+# Checks and compiles the sources, and runs compiled tests. The working directory is the repository.
+
+readonly LOGS=target/ci
+
+# The compiler runs inside Maven.
+maven() {
+  MAVEN_OPTS="${MAVEN_OPTS:--Xmx2g -Xmn512m -XX:+UseParallelGC}" run_job 3600 mvn "$@"
+}
+
+lint() {
+  MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseParallelGC -XX:TieredStopAtLevel=1}" maven spotless:check
+  # The examples are written to be read.
+  provide shellcheck
+  git grep -zIlE '^(#!/.*\b(ba)?sh|# shellcheck shell=bash)$' -- ':!*.java' ':!*.md' ':!*.yaml' ':!examples' |
+    xargs -0 shellcheck --severity=warning --external-sources
+  lint_dashboard
+}
+
+# Checks the dashboard's scripts for slots, nodes, placement, etcd's keys and the API. Without ESLint it says that it is skipped.
+lint_dashboard() {
+  local eslint=(npx --yes eslint@9.39.1)
+  if ! timeout 120 "${eslint[@]}" --version >/dev/null; then
+    echo "note: no ESLint from npm; the dashboard's scripts are not checked." >&2
+    return 0
+  fi
+  "${eslint[@]}" --no-config-lookup --rule '{no-undef: 2, no-unused-vars: 2, no-unreachable: 2, no-var: 2, prefer-const: 2, eqeqeq: 2}' \
+    load-balancer/src/main/resources/dev/flotilla/balancer/dashboard/{shares,nodes,placement,keyspace,markdown,api}.js
+}
+
+# Compiles programs and tests, and writes down each module's class path for run_tests. Arguments: options of Maven.
+compile() {
+  maven test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath "$@"
+}
+
+# The same with Error Prone and NullAway, but without their advice, which takes most of the time and fails no build.
+compile_with_checks() {
+  # Maven would not check what an earlier build has compiled.
+  rm -rf ./*/target/{classes,test-classes} ./*/*/target/{classes,test-classes}
+  compile -Pfull -Derrorprone.more=-XepDisableAllWarnings
+}
+
+# Runs compiled tests without Maven, which would take longer to start than many of them to end. The settings are those
+# that the poms give Surefire and Failsafe. Arguments: the most seconds, the module, JVM options, then full class names.
+run_tests() {
+  local seconds=$1 module=$2 argument options=() classes=()
+  shift 2
+  for argument in "$@"; do
+    case "$argument" in
+    -*) options+=("$argument") ;;
+    *IT) classes+=("$argument") options=(-XX:TieredStopAtLevel=1 "${options[@]}") ;;
+    *) classes+=("$argument") ;;
+    esac
+  done
+  run_job "$seconds" env --chdir="$module" FLOTILLA_JAVA_OPTS=-XX:TieredStopAtLevel=1 FLOTILLA_MEMORY=1GiB \
+    TESTCONTAINERS_RYUK_DISABLED=true TESTCONTAINERS_HOST_OVERRIDE=localhost \
+    "$JAVA_HOME/bin/java" @target/test-classes/jvm-options -ea "-Dflotilla.releases=$RELEASES" "${options[@]}" \
+    -cp "$PWD/$module/target/test-classes:$PWD/$module/target/classes:$(<"$module/target/test-classpath")" \
+    dev.flotilla.testing.TestMain "${classes[@]}"
+}
+
+# Runs a command for at most so many seconds. It gets its own process group, so that the servers of a test end with it.
+job=""
+run_job() {
+  local status=0
+  timeout --kill-after=20 "$@" </dev/null &
+  job=$!
+  wait "$job" || status=$?
+  job=""
+  ((status != 124)) || echo "error: stopped after $1 s." >&2
+  return "$status"
+}
+
+stop_jobs() {
+  stop_process "$job"
+  stop_engine
+}
+
+stop_process() {
+  [[ -n "$1" ]] || return 0
+  kill "$1" 2>/dev/null || true
+  wait "$1" 2>/dev/null || true
+}
+
+# Prepares a script to use the functions of this folder.
+begin() {
+  trap stop_jobs EXIT
+  trap 'exit 130' INT TERM HUP
+  mkdir -p "$LOGS"
+  export FLOTILLA_TEST_TIMES="$PWD/$LOGS/test-times.tsv"
+  : >"$FLOTILLA_TEST_TIMES"
+  provide_jdk_and_maven
+  read_suites
+}
+
+print_test_counts() {
+  awk -F '\t' '{ p += $3; f += $4; s += $5 } END { printf "%d passed, %d failed, %d skipped\n", p, f, s }' "$FLOTILLA_TEST_TIMES"
+}
+
+minutes() {
+  printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
+}

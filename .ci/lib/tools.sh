@@ -1,0 +1,158 @@
+# shellcheck shell=bash
+# Finds or installs what the build and the suites need. .ci/suites names these tools.
+
+readonly JDK=25
+readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/flotilla"
+readonly RELEASES="$CACHE/releases"
+# dockerd, nft and tc are in sbin.
+export PATH="$PATH:/usr/sbin:/sbin"
+
+# Whether a tool is ready for use.
+has_tool() {
+  case "$1" in
+  shellcheck | promtool) on_path "$1" ;;
+  network) on_path nft ip tc ;;
+  strace) on_path strace ;;
+  faketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null ;;
+  browser) on_path chromium chromedriver ;;
+  etcd) on_path etcd etcdctl openssl curl && /usr/bin/python3 -c 'import etcd3' 2>/dev/null ;;
+  cc) on_path cc && compgen -G '/usr/include/*/curl/curl.h' >/dev/null ;;
+  zip) on_path zip unzip curl dpkg-deb ;;
+  kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
+  s3) [[ -x "$SEAWEEDFS" ]] ;;
+  java-21) [[ -x "$JAVA_21_HOME/bin/javac" ]] ;;
+  release-*) [[ -e "$RELEASES/${1#release-}/BUILT" ]] ;;
+  docker | published | openapi-generator | start-cache) [[ " ${made[*]} " == *" $1 "* ]] ;;
+  *) return 1 ;;
+  esac
+}
+
+install_tool() {
+  case "$1" in
+  shellcheck | strace) install_packages "$1" ;;
+  promtool) install_packages prometheus ;;
+  network) install_packages nftables iproute2 ;;
+  faketime) install_packages libfaketime ;;
+  browser) install_packages chromium chromium-driver ;;
+  etcd) install_packages etcd-client etcd-server openssl curl python3-etcd3 ;;
+  cc) install_packages gcc libc6-dev libcurl4-openssl-dev ;;
+  zip) install_packages zip unzip curl ;;
+  kube-apiserver) install_from_conda kubernetes-1.34 'kubernetes-server=1.34' ;;
+  s3) install_from_conda seaweedfs 'seaweedfs=4.18' ;;
+  java-21) install_from_conda openjdk-21 --no-deps 'openjdk=21' ;; # the oldest Java of the client
+  release-*) run_job 900 .ci/build-release "$RELEASES" "${1#release-}" ;;
+  docker) start_engine ;;
+  published) maven package -Prelease -DskipTests ;; # what goes into packages and a Maven repository
+  openapi-generator) maven -Pfull -pl load-balancer dependency:copy@openapi-generator ;;
+  start-cache) run_job 300 env FLOTILLA_JAVA_OPTS=-XX:TieredStopAtLevel=1 ./flotilla rehearse processes ;;
+  *)
+    echo "error: there is no tool '$1'." >&2
+    return 1
+    ;;
+  esac
+}
+
+# About how long install_tool takes on two cores.
+tool_seconds() {
+  case "$1" in
+  release-* | docker) echo 100 ;;
+  published | browser | start-cache) echo 60 ;;
+  *) echo 25 ;;
+  esac
+}
+
+export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
+export SEAWEEDFS=${SEAWEEDFS:-$CACHE/seaweedfs/bin/weed}
+export JAVA_21_HOME=${JAVA_21_HOME:-$CACHE/openjdk-21/lib/jvm}
+
+# The tools that this run has installed or made, and those for which that has failed.
+made=() lacking=()
+
+# Installs those of the tools that are missing, each at most once. Fails if one cannot be had.
+provide() {
+  local tool
+  for tool in "$@"; do
+    has_tool "$tool" && continue
+    if [[ " ${lacking[*]} " != *" $tool "* ]]; then
+      echo "Preparing $tool"
+      install_tool "$tool" >"$LOGS/$tool.log" 2>&1 && made+=("$tool") && has_tool "$tool" && continue
+      lacking+=("$tool")
+      tail -n 15 "$LOGS/$tool.log" >&2
+    fi
+    echo "error: the tool $tool is missing, and could not be installed; see $LOGS/$tool.log." >&2
+    return 1
+  done
+}
+
+on_path() {
+  local program
+  for program in "$@"; do
+    command -v "$program" >/dev/null || return 1
+  done
+}
+
+packages_listed=""
+install_packages() {
+  local sudo=()
+  on_path apt-get || return 1
+  [[ $(id -u) -eq 0 ]] || sudo=(sudo -n)
+  [[ -n "$packages_listed" ]] || run_job 300 "${sudo[@]}" apt-get update -q || return 1
+  packages_listed=1
+  run_job 900 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@"
+}
+
+# Arguments: a folder in the cache, then what to install.
+install_from_conda() {
+  run_job 600 micromamba create -y -q -p "$CACHE/$1" -c conda-forge "${@:2}"
+}
+
+# Starts a container engine unless one runs, and builds the base image, so that nothing is pulled. An engine that was
+# started here ends with the script.
+engine=""
+start_engine() {
+  local tries
+  on_path docker dockerd debootstrap || install_packages docker.io debootstrap || return 1
+  if ! docker version >/dev/null 2>&1; then
+    dockerd --storage-driver overlay2 >"$LOGS/dockerd.log" 2>&1 &
+    engine=$!
+    for ((tries = 0; tries < 150; tries++)); do
+      docker version >/dev/null 2>&1 && break
+      sleep 0.2
+    done
+  fi
+  docker version && run_job 300 deploy/docker/make-base.sh
+}
+
+stop_engine() {
+  stop_process "$engine"
+}
+
+# Whether the directory holds a JDK (not only a runtime) of the wanted version.
+is_wanted_jdk() {
+  [[ -n "$1" && -x "$1/bin/java" && -x "$1/bin/javac" ]] &&
+    [[ "$("$1/bin/java" -version 2>&1)" =~ version\ \"${JDK}[.\"-] ]]
+}
+
+# Sets JAVA_HOME.
+find_jdk() {
+  local home
+  for home in "${JAVA_HOME:-}" /usr/lib/jvm/*"${JDK}"*; do
+    if is_wanted_jdk "$home"; then
+      export JAVA_HOME=$home
+      return 0
+    fi
+  done
+  return 1
+}
+
+provide_jdk_and_maven() {
+  if ! find_jdk && ! { install_packages "openjdk-${JDK}-jdk-headless" >&2 && find_jdk; }; then
+    echo "error: Flotilla needs a JDK ${JDK}, and this machine has none, nor a package" \
+      "openjdk-${JDK}-jdk-headless to install. Install a JDK ${JDK} and set JAVA_HOME to it." >&2
+    exit 1
+  fi
+  if ! on_path mvn; then
+    echo "error: Maven (3.8.7 or newer) is not on the PATH." >&2
+    exit 1
+  fi
+}
