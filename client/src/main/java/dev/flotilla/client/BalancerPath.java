@@ -90,7 +90,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   @Override
-  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options) {
+  public CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options) {
     return service.execute(get, options);
   }
 

@@ -3,7 +3,7 @@ package dev.flotilla.client;
 import dev.flotilla.client.routing.GroupAnswer;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Op;
 import dev.flotilla.client.routing.RetryReason;
 import dev.flotilla.client.routing.RouterEvents;
 import io.micrometer.core.instrument.Counter;
@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.Timer;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -19,12 +20,11 @@ import java.util.concurrent.TimeUnit;
  * path.
  */
 final class ClientMeters implements RouterEvents {
-  private final Map<KvRequest.Op, Map<OutcomeCode, Timer>> requests =
-      new EnumMap<>(KvRequest.Op.class);
+  private final Map<Op, Map<OutcomeCode, Timer>> requests = new HashMap<>();
   private final Map<RetryReason, Counter> retries = new EnumMap<>(RetryReason.class);
 
   ClientMeters(MeterRegistry registry) {
-    for (KvRequest.Op op : KvRequest.Op.measured()) {
+    for (Op op : Op.measured()) {
       Map<OutcomeCode, Timer> timers = new EnumMap<>(OutcomeCode.class);
       for (OutcomeCode outcome : OutcomeCode.values()) {
         timers.put(
@@ -60,16 +60,16 @@ final class ClientMeters implements RouterEvents {
   }
 
   @Override
-  public void finished(KvRequest.Op op, GroupAnswer answer, long durationNanos) {
+  public void finished(Op op, GroupAnswer answer, long durationNanos) {
     record(op, answer, durationNanos);
   }
 
   @Override
-  public void refused(KvRequest.Op op, KvAnswer.Failed answer) {
+  public void refused(Op op, KvAnswer.Failed answer) {
     record(op, answer, 0);
   }
 
-  private void record(KvRequest.Op op, GroupAnswer answer, long durationNanos) {
+  private void record(Op op, GroupAnswer answer, long durationNanos) {
     Timer timer = requests.getOrDefault(op, Map.of()).get(answer.outcome());
     if (timer != null) {
       timer.record(durationNanos, TimeUnit.NANOSECONDS);

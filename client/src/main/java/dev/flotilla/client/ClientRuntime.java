@@ -139,7 +139,7 @@ final class ClientRuntime implements AutoCloseable {
     CompletableFuture<KvAnswer> answer =
         switch (request) {
           case KvRequest.Scan scan -> path.page(scan, options);
-          case KvRequest.Get get -> path.read(get, options);
+          case KvRequest.Read get -> path.read(get, options);
           default -> path.keys().execute(request, options);
         };
     return untilClosed(request.command(), answer, answer::complete);

@@ -24,7 +24,7 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   MvccService keyspaces();
 
   /** Reads a value of any size. */
-  CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options);
+  CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options);
 
   /** Completes with whether the groups of {@link #keys} are the current ones. */
   CompletableFuture<Boolean> learnGroups(CallOptions options);

@@ -115,7 +115,7 @@ final class DirectPath implements ClusterPath {
   }
 
   @Override
-  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options) {
+  public CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options) {
     return values.read(get, options, ValueReader.MemoryQuota.UNLIMITED);
   }
 

@@ -1,11 +1,14 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.ScanCursor;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.Optional;
@@ -98,7 +101,8 @@ public abstract sealed class Request<T>
    * }
    */
   public static Put put(byte[] key, byte[] value) {
-    return new Put(key, value, 0, 0);
+    return new Put(
+        dev.flotilla.proto.kv.v1.Put.newBuilder().setKey(wrap(key)).setValue(wrap(value)).build());
   }
 
   /**
@@ -169,8 +173,7 @@ public abstract sealed class Request<T>
    */
   public static Request<Optional<StoredValue>> getAndTouch(byte[] key, Duration timeToLive) {
     long ttlMillis = millis(timeToLive);
-    return new GetAndModify(
-        new KvRequest.Touch(key, Precondition.NONE, ttlMillis, true), ttlMillis);
+    return new GetAndModify(Touch.write(key, ttlMillis, Conditions.NONE, true), ttlMillis);
   }
 
   /**
@@ -194,8 +197,7 @@ public abstract sealed class Request<T>
    * }
    */
   public static Request<Optional<StoredValue>> getAndDelete(byte[] key) {
-    return new GetAndModify(
-        new KvRequest.Delete(key, Precondition.NONE, true), /* ttlMillis= */ -1);
+    return new GetAndModify(Delete.write(key, Conditions.NONE, true), /* ttlMillis= */ -1);
   }
 
   /**
@@ -218,7 +220,8 @@ public abstract sealed class Request<T>
    * }
    */
   public static Add add(byte[] key, long delta) {
-    return new Add(key, delta, 0);
+    return new Add(
+        dev.flotilla.proto.kv.v1.Add.newBuilder().setKey(wrap(key)).setDelta(delta).build());
   }
 
   /**
@@ -238,6 +241,10 @@ public abstract sealed class Request<T>
     return Utf8.bytes(text);
   }
 
+  private static ByteString wrap(byte[] bytes) {
+    return UnsafeByteOperations.unsafeWrap(bytes);
+  }
+
   /** Rejects 0, which means "no expiry" on the wire. */
   private static long millis(Duration timeToLive) {
     long millis = TimeUnit.MILLISECONDS.convert(timeToLive); // the group refuses what is too long
@@ -254,8 +261,8 @@ public abstract sealed class Request<T>
   }
 
   private static AddResult added(KvAnswer answer) {
-    KvAnswer.Added added = (KvAnswer.Added) answer;
-    return new AddResult(added.sum(), added.revision(), added.existed());
+    KvAnswer.Written added = (KvAnswer.Written) answer;
+    return new AddResult(added.result().getNumber(), added.revision(), added.existed());
   }
 
   /** A read, linearizable unless {@link #byLease} or {@link #stale} is called. */
@@ -264,7 +271,7 @@ public abstract sealed class Request<T>
 
     private Get(byte[] key, Consistency consistency) {
       super(
-          new KvRequest.Get(key, KvRequest.Get.INLINE_BYTES, consistency),
+          KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency),
           answer ->
               answer instanceof KvAnswer.Found found
                   ? Optional.of(new StoredValue(found))
@@ -298,19 +305,11 @@ public abstract sealed class Request<T>
 
   /** A write. */
   public static final class Put extends Request<WriteResult> {
-    private final byte[] key;
-    private final byte[] value;
-    private final long ttlMillis;
-    private final long restoredRevision;
+    private final dev.flotilla.proto.kv.v1.Put put;
 
-    private Put(byte[] key, byte[] value, long ttlMillis, long restoredRevision) {
-      super(
-          new KvRequest.Put(key, value, Precondition.NONE, ttlMillis, restoredRevision),
-          Request::written);
-      this.restoredRevision = restoredRevision;
-      this.key = key;
-      this.value = value;
-      this.ttlMillis = ttlMillis;
+    private Put(dev.flotilla.proto.kv.v1.Put put) {
+      super(new KvRequest.Write(Command.newBuilder().setPut(put)), Request::written);
+      this.put = put;
     }
 
     /**
@@ -321,7 +320,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Put ttl(Duration timeToLive) {
-      return new Put(key, value, millis(timeToLive), restoredRevision);
+      return new Put(put.toBuilder().setTtlMillis(millis(timeToLive)).build());
     }
 
     /**
@@ -333,7 +332,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Put restoreRevision(long revision) {
-      return new Put(key, value, ttlMillis, revision);
+      return new Put(put.toBuilder().setRestoredRevision(revision).build());
     }
 
     /**
@@ -345,7 +344,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifAbsent() {
-      return conditional(Precondition.ABSENT);
+      return conditional(Conditions.ABSENT);
     }
 
     /**
@@ -356,7 +355,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifPresent() {
-      return conditional(Precondition.PRESENT);
+      return conditional(Conditions.PRESENT);
     }
 
     /**
@@ -369,12 +368,13 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifRevision(long revision) {
-      return conditional(new Precondition.RevisionIs(revision));
+      return conditional(Conditions.revisionIs(revision));
     }
 
-    private Conditional<WriteResult> conditional(Precondition condition) {
-      return new Conditional<>(
-          new KvRequest.Put(key, value, condition, ttlMillis, restoredRevision), Request::written);
+    private Conditional<WriteResult> conditional(Condition condition) {
+      Command.Builder command =
+          Command.newBuilder().setPut(put.toBuilder().setCondition(condition));
+      return new Conditional<>(new KvRequest.Write(command), Request::written);
     }
   }
 
@@ -383,8 +383,18 @@ public abstract sealed class Request<T>
     private final byte[] key;
 
     private Delete(byte[] key) {
-      super(new KvRequest.Delete(key, Precondition.NONE), Request::written);
+      super(write(key, Conditions.NONE, false), Request::written);
       this.key = key;
+    }
+
+    private static KvRequest write(byte[] key, Condition condition, boolean returnValue) {
+      Command.Builder command = Command.newBuilder();
+      command
+          .getDeleteBuilder()
+          .setKey(wrap(key))
+          .setCondition(condition)
+          .setReturnValue(returnValue);
+      return new KvRequest.Write(command);
     }
 
     /**
@@ -398,7 +408,7 @@ public abstract sealed class Request<T>
      */
     public Conditional<WriteResult> ifRevision(long revision) {
       return new Conditional<>(
-          new KvRequest.Delete(key, new Precondition.RevisionIs(revision)), Request::written);
+          write(key, Conditions.revisionIs(revision), false), Request::written);
     }
   }
 
@@ -408,9 +418,21 @@ public abstract sealed class Request<T>
     private final long ttlMillis;
 
     private Touch(byte[] key, long ttlMillis) {
-      super(new KvRequest.Touch(key, Precondition.NONE, ttlMillis, false), Request::written);
+      super(write(key, ttlMillis, Conditions.NONE, false), Request::written);
       this.key = key;
       this.ttlMillis = ttlMillis;
+    }
+
+    private static KvRequest write(
+        byte[] key, long ttlMillis, Condition condition, boolean returnValue) {
+      Command.Builder command = Command.newBuilder();
+      command
+          .getTouchBuilder()
+          .setKey(wrap(key))
+          .setCondition(condition)
+          .setTtlMillis(ttlMillis)
+          .setReturnValue(returnValue);
+      return new KvRequest.Write(command);
     }
 
     /**
@@ -425,8 +447,7 @@ public abstract sealed class Request<T>
      */
     public Conditional<WriteResult> ifRevision(long revision) {
       return new Conditional<>(
-          new KvRequest.Touch(key, new Precondition.RevisionIs(revision), ttlMillis, false),
-          Request::written);
+          write(key, ttlMillis, Conditions.revisionIs(revision), false), Request::written);
     }
   }
 
@@ -444,16 +465,17 @@ public abstract sealed class Request<T>
 
   /** An atomic add. */
   public static final class Add extends Request<AddResult> {
-    private final byte[] key;
-    private final long delta;
-    private final long ttlMillis;
+    private final dev.flotilla.proto.kv.v1.Add add;
 
-    private Add(byte[] key, long delta, long ttlMillis) {
-      super(
-          new KvRequest.Add(key, delta, Long.MIN_VALUE, Long.MAX_VALUE, ttlMillis), Request::added);
-      this.key = key;
-      this.delta = delta;
-      this.ttlMillis = ttlMillis;
+    private Add(dev.flotilla.proto.kv.v1.Add add) {
+      super(write(add, Long.MIN_VALUE, Long.MAX_VALUE), Request::added);
+      this.add = add;
+    }
+
+    /** Both bounds are always sent: a session recognises a retry only if it has the same fields. */
+    private static KvRequest write(dev.flotilla.proto.kv.v1.Add add, long min, long max) {
+      return new KvRequest.Write(
+          Command.newBuilder().setAdd(add.toBuilder().setMin(min).setMax(max)));
     }
 
     /**
@@ -466,7 +488,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Add ttl(Duration timeToLive) {
-      return new Add(key, delta, millis(timeToLive));
+      return new Add(add.toBuilder().setTtlMillis(millis(timeToLive)).build());
     }
 
     /**
@@ -478,7 +500,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<AddResult> between(long min, long max) {
-      return new Conditional<>(new KvRequest.Add(key, delta, min, max, ttlMillis), Request::added);
+      return new Conditional<>(write(add, min, max), Request::added);
     }
   }
 

@@ -4,7 +4,7 @@ import dev.flotilla.client.routing.GroupAnswer;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest.Op;
+import dev.flotilla.client.routing.Op;
 import dev.flotilla.client.routing.RetryReason;
 import dev.flotilla.client.routing.RouterEvents;
 import io.micrometer.core.instrument.Counter;
@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,15 +41,12 @@ public final class RequestMetrics implements RouterEvents {
     this.registry = registry;
     follow(groupNames);
     durations =
-        each(
-            Op.measured(),
-            op ->
-                Timer.builder("flotilla_balancer_request_duration")
-                    .description(
-                        "From a request's arrival at routing to its answer, retries included.")
-                    .tag("op", op.text())
-                    .serviceLevelObjectives(BUCKETS)
-                    .register(registry));
+        eachOp(op ->
+            Timer.builder("flotilla_balancer_request_duration")
+                .description("From a request's arrival at routing to its answer, retries included.")
+                .tag("op", op.text())
+                .serviceLevelObjectives(BUCKETS)
+                .register(registry));
   }
 
   /** Adds the meters of new groups, and removes those of groups that are gone. */
@@ -72,6 +70,10 @@ public final class RequestMetrics implements RouterEvents {
     return meters;
   }
 
+  private static <M> Map<Op, M> eachOp(Function<Op, M> meter) {
+    return Op.measured().stream().collect(Collectors.toMap(op -> op, meter));
+  }
+
   private static final class GroupMeters {
     final Map<Op, Map<OutcomeCode, Counter>> requests;
     final Map<RetryReason, Counter> retries;
@@ -87,8 +89,7 @@ public final class RequestMetrics implements RouterEvents {
     GroupMeters(MeterRegistry registry, String group) {
       this.registry = registry;
       this.group = group;
-      requests =
-          each(Op.measured(), op -> each(OutcomeCode.values(), outcome -> requests(op, outcome)));
+      requests = eachOp(op -> each(OutcomeCode.values(), outcome -> requests(op, outcome)));
       retries =
           each(
               RetryReason.values(),

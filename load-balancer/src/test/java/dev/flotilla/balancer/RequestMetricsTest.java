@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Op;
+import dev.flotilla.proto.operation.CommandOperation;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.Map;
@@ -20,7 +21,7 @@ class RequestMetricsTest {
   private double requests(OutcomeCode outcome) {
     return registry
         .get("flotilla_balancer_requests")
-        .tags("op", KvRequest.Op.PUT.text(), "group", "g1", "outcome", outcome.text())
+        .tags("op", Op.of(CommandOperation.PUT).text(), "group", "g1", "outcome", outcome.text())
         .counter()
         .count();
   }
@@ -28,7 +29,7 @@ class RequestMetricsTest {
   private long timed() {
     return registry
         .get("flotilla_balancer_request_duration")
-        .tag("op", KvRequest.Op.PUT.text())
+        .tag("op", Op.of(CommandOperation.PUT).text())
         .timer()
         .count();
   }
@@ -36,7 +37,9 @@ class RequestMetricsTest {
   @Test
   void anAnswerIsCountedAndTimed() {
     metrics.finished(
-        KvRequest.Op.PUT, new KvAnswer.Written(GROUP, 3, 7, false), Duration.ofMillis(2).toNanos());
+        Op.of(CommandOperation.PUT),
+        new KvAnswer.Written(GROUP, 3, 7, false),
+        Duration.ofMillis(2).toNanos());
     assertThat(requests(OutcomeCode.APPLIED)).isOne();
     assertThat(timed()).isOne();
   }
@@ -45,7 +48,7 @@ class RequestMetricsTest {
   @Test
   void whatIsRefusedAtOnceIsCountedButNotTimed() {
     metrics.refused(
-        KvRequest.Op.PUT,
+        Op.of(CommandOperation.PUT),
         new KvAnswer.Failed(GROUP, 3, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED, "no leader"));
     assertThat(requests(OutcomeCode.NOT_APPLIED)).isOne();
     assertThat(timed()).isZero();

@@ -1,5 +1,8 @@
 package dev.flotilla.slot;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+
 /**
  * Keys to slots: CRC16/XMODEM of the key modulo 16384, as in the Redis Cluster specification, so
  * that existing cluster clients agree with us. If the key has a non-empty hash tag in braces, only
@@ -15,6 +18,11 @@ public final class Slots {
 
   /** The slot of a key, 0..16383. */
   public static int of(byte[] key) {
+    return of(UnsafeByteOperations.unsafeWrap(key));
+  }
+
+  /** The slot of a key, which is not copied. */
+  public static int of(ByteString key) {
     int open = indexOf(key, '{', 0);
     if (open >= 0) {
       int close = indexOf(key, '}', open + 1);
@@ -22,22 +30,22 @@ public final class Slots {
         return crc16(key, open + 1, close) % COUNT;
       }
     }
-    return crc16(key, 0, key.length) % COUNT;
+    return crc16(key, 0, key.size()) % COUNT;
   }
 
-  private static int indexOf(byte[] key, char wanted, int from) {
-    for (int i = from; i < key.length; i++) {
-      if (key[i] == wanted) {
+  private static int indexOf(ByteString key, char wanted, int from) {
+    for (int i = from; i < key.size(); i++) {
+      if (key.byteAt(i) == wanted) {
         return i;
       }
     }
     return -1;
   }
 
-  private static int crc16(byte[] bytes, int from, int to) {
+  private static int crc16(ByteString bytes, int from, int to) {
     int crc = 0;
     for (int i = from; i < to; i++) {
-      crc = ((crc << 8) & 0xFFFF) ^ (TABLE[((crc >>> 8) ^ bytes[i]) & 0xFF] & 0xFFFF);
+      crc = ((crc << 8) & 0xFFFF) ^ (TABLE[((crc >>> 8) ^ bytes.byteAt(i)) & 0xFF] & 0xFFFF);
     }
     return crc;
   }

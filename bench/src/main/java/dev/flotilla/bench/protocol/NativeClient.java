@@ -1,5 +1,6 @@
 package dev.flotilla.bench.protocol;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.bench.driver.CallbackDriver;
 import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.LoadOperation;
@@ -9,9 +10,11 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.operation.Conditions;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -38,17 +41,27 @@ final class NativeClient implements CallbackDriver.Client {
 
   private static KvRequest request(LoadOperation operation) {
     return switch (operation) {
-      case LoadOperation.Set set -> new KvRequest.Put(set.key(), set.value(), Precondition.NONE, 0);
+      case LoadOperation.Set set -> write(put(set.key(), set.value()));
       case LoadOperation.SetIf set ->
-          new KvRequest.Put(set.key(), set.value(), new Precondition.RevisionIs(set.revision()), 0);
+          write(put(set.key(), set.value()).setCondition(Conditions.revisionIs(set.revision())));
       case LoadOperation.Get get ->
-          new KvRequest.Get(
+          KvRequest.Read.ofValue(
               get.key(),
-              Math.max(KvRequest.Get.INLINE_BYTES, get.expectedLength()),
+              Math.max(KvRequest.INLINE_BYTES, get.expectedLength()),
               Consistency.LINEARIZABLE);
       case LoadOperation.Scan _ ->
           throw new IllegalArgumentException("a scan goes over all groups; streams go to one");
     };
+  }
+
+  private static Put.Builder put(byte[] key, byte[] value) {
+    return Put.newBuilder()
+        .setKey(UnsafeByteOperations.unsafeWrap(key))
+        .setValue(UnsafeByteOperations.unsafeWrap(value));
+  }
+
+  private static KvRequest write(Put.Builder put) {
+    return new KvRequest.Write(Command.newBuilder().setPut(put));
   }
 
   private static CheckedAnswer check(LoadOperation operation, KvAnswer answer) {

@@ -14,11 +14,11 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
+import dev.flotilla.proto.operation.Conditions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,8 +58,8 @@ class NativeClientTest {
     assertThat(code(check(SET_IF, new KvAnswer.Written(2, 1, 6, true)))).isEmpty();
     assertThat(code(check(SET_IF, new KvAnswer.Written(2, 1, 5, true)))).isEqualTo("MISMATCH");
     assertThat(code(check(SET_IF, new KvAnswer.ConditionFailed(2, 1, 9)))).isEqualTo("CONFLICT");
-    assertThat(((KvRequest.Put) asked.getLast()).precondition())
-        .isEqualTo(new Precondition.RevisionIs(5));
+    assertThat(((KvRequest.Write) asked.getLast()).message().getPut().getCondition())
+        .isEqualTo(Conditions.revisionIs(5));
   }
 
   @Test

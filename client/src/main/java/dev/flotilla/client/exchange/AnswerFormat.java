@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Failure;
@@ -34,6 +35,18 @@ public final class AnswerFormat {
             Failure.newBuilder().setCode(code.name()).setUnknown(unknown).setMessage(message));
   }
 
+  /** The answer to a write. Clients expect a kind of its own for the sum of an add. */
+  public static Answer.Builder ofWrite(KvRequest.Write write, KvAnswer answer) {
+    if (!(write.message().hasAdd() && answer instanceof KvAnswer.Written done)) {
+      return ofKeys(answer);
+    }
+    KeyResult.Builder sum =
+        result(Kind.KIND_ADDED, done.revision())
+            .setExisted(done.existed())
+            .setNumber(done.result().getNumber());
+    return Answer.newBuilder().setGroup(done.group()).setTerm(done.term()).setKey(sum);
+  }
+
   public static Answer.Builder ofKeys(KvAnswer answer) {
     Answer.Builder out = Answer.newBuilder();
     Answer.Builder written =
@@ -42,11 +55,6 @@ public final class AnswerFormat {
               out.setKey(result(Kind.KIND_WRITTEN, done.revision()).setExisted(done.existed()));
           case KvAnswer.Returned done ->
               out.setKey(result(Kind.KIND_RETURNED, done.revision()).setValue(done.value()));
-          case KvAnswer.Added done ->
-              out.setKey(
-                  result(Kind.KIND_ADDED, done.revision())
-                      .setExisted(done.existed())
-                      .setNumber(done.sum()));
           case KvAnswer.OutOfBounds left ->
               out.setKey(result(Kind.KIND_OUT_OF_BOUNDS, left.revision()).setNumber(left.value()));
           case KvAnswer.ConditionFailed left ->
@@ -108,10 +116,9 @@ public final class AnswerFormat {
     KeyResult key = answer.getKey();
     long revision = key.getRevision();
     return switch (key.getKind()) {
-      case KIND_WRITTEN -> new KvAnswer.Written(group, term, revision, key.getExisted());
+      case KIND_WRITTEN, KIND_ADDED ->
+          new KvAnswer.Written(group, term, revision, key.getExisted(), key.getNumber());
       case KIND_RETURNED -> new KvAnswer.Returned(group, term, revision, key.getValue());
-      case KIND_ADDED ->
-          new KvAnswer.Added(group, term, revision, key.getExisted(), key.getNumber());
       case KIND_OUT_OF_BOUNDS -> new KvAnswer.OutOfBounds(group, term, revision, key.getNumber());
       case KIND_CONDITION_FAILED -> new KvAnswer.ConditionFailed(group, term, revision);
       case KIND_FOUND ->

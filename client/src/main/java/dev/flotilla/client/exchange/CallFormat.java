@@ -1,10 +1,9 @@
 package dev.flotilla.client.exchange;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.exchange.v1.Call;
@@ -13,10 +12,12 @@ import dev.flotilla.proto.exchange.v1.KeyspaceCommand;
 import dev.flotilla.proto.exchange.v1.KeyspaceQuery;
 import dev.flotilla.proto.exchange.v1.ScanKeys;
 import dev.flotilla.proto.kv.v1.Add;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
 
 /** Requests as the calls of an exchange. The client writes them and the balancer reads them. */
@@ -31,52 +32,40 @@ public final class CallFormat {
   public static final int MAX_BODY_BYTES = 5 << 20;
 
   private static final int MAX_SCAN_KEYS = 1_000;
+  private static final UnknownFieldSet NO_FIELDS = UnknownFieldSet.getDefaultInstance();
 
   private CallFormat() {}
 
   static Call.Builder call(KvRequest request) {
     Call.Builder call = Call.newBuilder();
     return switch (request) {
-      case KvRequest.Put put ->
-          call.setPut(
-              Put.newBuilder()
-                  .setKey(wrap(put.key()))
-                  .setValue(wrap(put.value()))
-                  .setCondition(condition(put.precondition()))
-                  .setTtlMillis(put.ttlMillis())
-                  .setRestoredRevision(put.restoredRevision()));
-      case KvRequest.Delete delete ->
-          call.setDelete(
-              Delete.newBuilder()
-                  .setKey(wrap(delete.key()))
-                  .setCondition(condition(delete.precondition()))
-                  .setReturnValue(delete.returnValue()));
-      case KvRequest.Add add ->
-          call.setAdd(
-              Add.newBuilder()
-                  .setKey(wrap(add.key()))
-                  .setDelta(add.delta())
-                  .setMin(add.min())
-                  .setMax(add.max())
-                  .setTtlMillis(add.ttlMillis()));
-      case KvRequest.Touch touch ->
-          call.setTouch(
-              Touch.newBuilder()
-                  .setKey(wrap(touch.key()))
-                  .setCondition(condition(touch.precondition()))
-                  .setTtlMillis(touch.ttlMillis())
-                  .setReturnValue(touch.returnValue()));
-      case KvRequest.Get get ->
-          call.setGet(wrap(get.key())).setConsistency(consistency(get.consistency()));
+      case KvRequest.Write write -> {
+        Command command = write.message();
+        yield switch (command.getOpCase()) {
+          case PUT -> call.setPut(command.getPut());
+          case DELETE -> call.setDelete(command.getDelete());
+          case ADD -> call.setAdd(command.getAdd());
+          case TOUCH -> call.setTouch(command.getTouch());
+          case BATCH, TICK, ASSIGN_SLOTS, OP_NOT_SET -> throw noCall(request);
+        };
+      }
+      case KvRequest.Read read ->
+          switch (read.operation()) {
+            case GET -> call.setGet(read.key()).setConsistency(consistency(read.consistency()));
+            case LIST, EVENTS, STATE, UNKNOWN -> throw noCall(request);
+          };
       case KvRequest.Scan scan ->
           call.setScan(
               ScanKeys.newBuilder()
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
                   .setWithValues(scan.maxValueBytes() > 0));
-      case KvRequest.Probe probe ->
-          throw new IllegalArgumentException("an exchange has no probes: " + probe);
+      case KvRequest.Probe unused -> throw noCall(request);
     };
+  }
+
+  private static IllegalArgumentException noCall(KvRequest request) {
+    return new IllegalArgumentException("an exchange has no " + request.op().text());
   }
 
   static Call.Builder call(MvccRequest request) {
@@ -99,48 +88,21 @@ public final class CallFormat {
   }
 
   /**
-   * The request of a call for sharded keys.
+   * The request of a call for sharded keys. A write loses the fields that this version does not
+   * know: the gate cannot check them, and replicas of different versions would disagree on them.
    *
    * @throws IllegalArgumentException when it is another call, or a number is out of range
    */
   public static KvRequest request(Call call) {
     return switch (call.getOpCase()) {
-      case PUT -> {
-        Put put = call.getPut();
-        yield new KvRequest.Put(
-            put.getKey().toByteArray(),
-            put.getValue().toByteArray(),
-            precondition(put.getCondition()),
-            notNegative(put.getTtlMillis()),
-            notNegative(put.getRestoredRevision()));
-      }
-      case DELETE -> {
-        Delete delete = call.getDelete();
-        yield new KvRequest.Delete(
-            delete.getKey().toByteArray(),
-            precondition(delete.getCondition()),
-            delete.getReturnValue());
-      }
-      case ADD -> {
-        Add add = call.getAdd();
-        yield new KvRequest.Add(
-            add.getKey().toByteArray(),
-            add.getDelta(),
-            add.hasMin() ? add.getMin() : Long.MIN_VALUE,
-            add.hasMax() ? add.getMax() : Long.MAX_VALUE,
-            notNegative(add.getTtlMillis()));
-      }
-      case TOUCH -> {
-        Touch touch = call.getTouch();
-        yield new KvRequest.Touch(
-            touch.getKey().toByteArray(),
-            precondition(touch.getCondition()),
-            notNegative(touch.getTtlMillis()),
-            touch.getReturnValue());
-      }
+      case PUT -> new KvRequest.Write(Command.newBuilder().setPut(accepted(call.getPut())));
+      case DELETE ->
+          new KvRequest.Write(Command.newBuilder().setDelete(accepted(call.getDelete())));
+      case ADD -> new KvRequest.Write(Command.newBuilder().setAdd(accepted(call.getAdd())));
+      case TOUCH -> new KvRequest.Write(Command.newBuilder().setTouch(accepted(call.getTouch())));
       case GET ->
-          new KvRequest.Get(
-              call.getGet().toByteArray(), KvRequest.Get.INLINE_BYTES, consistency(call));
+          KvRequest.Read.ofValue(
+              call.getGet().toByteArray(), KvRequest.INLINE_BYTES, consistency(call));
       case SCAN -> {
         ScanKeys scan = call.getScan();
         if (scan.getLimit() < 1 || scan.getLimit() > MAX_SCAN_KEYS) {
@@ -152,11 +114,52 @@ public final class CallFormat {
     };
   }
 
-  private static long notNegative(long number) {
+  private static Put.Builder accepted(Put put) {
+    requireNotNegative(put.getTtlMillis());
+    requireNotNegative(put.getRestoredRevision());
+    Put.Builder known = put.toBuilder().setUnknownFields(NO_FIELDS);
+    // An empty condition would take room in the log.
+    return put.getCondition().getTestCase() == Condition.TestCase.TEST_NOT_SET
+        ? known.clearCondition()
+        : known.setCondition(accepted(put.getCondition()));
+  }
+
+  private static Delete.Builder accepted(Delete delete) {
+    return delete.toBuilder()
+        .setUnknownFields(NO_FIELDS)
+        .setCondition(accepted(delete.getCondition()));
+  }
+
+  /** A session recognises a retry by its fields, and balancers have always sent both bounds. */
+  private static Add.Builder accepted(Add add) {
+    requireNotNegative(add.getTtlMillis());
+    return add.toBuilder()
+        .setUnknownFields(NO_FIELDS)
+        .setMin(add.hasMin() ? add.getMin() : Long.MIN_VALUE)
+        .setMax(add.hasMax() ? add.getMax() : Long.MAX_VALUE);
+  }
+
+  private static Touch.Builder accepted(Touch touch) {
+    requireNotNegative(touch.getTtlMillis());
+    return touch.toBuilder()
+        .setUnknownFields(NO_FIELDS)
+        .setCondition(accepted(touch.getCondition()));
+  }
+
+  /** In a call, a test counts even if it is set to false. A group would refuse that. */
+  private static Condition accepted(Condition condition) {
+    return switch (condition.getTestCase()) {
+      case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());
+      case ABSENT -> Conditions.ABSENT;
+      case PRESENT -> Conditions.PRESENT;
+      case TEST_NOT_SET -> Conditions.NONE;
+    };
+  }
+
+  private static void requireNotNegative(long number) {
     if (number < 0) {
       throw new IllegalArgumentException("a time to live or a revision is out of range");
     }
-    return number;
   }
 
   static KeyRange range(KeyInterval keys) {
@@ -183,28 +186,5 @@ public final class CallFormat {
       case LEASE -> ReadConsistency.READ_CONSISTENCY_LEASE;
       case STALE -> ReadConsistency.READ_CONSISTENCY_STALE;
     };
-  }
-
-  private static Condition.Builder condition(Precondition precondition) {
-    Condition.Builder condition = Condition.newBuilder();
-    return switch (precondition) {
-      case Precondition.None() -> condition;
-      case Precondition.RevisionIs(long revision) -> condition.setRevisionIs(revision);
-      case Precondition.Absent() -> condition.setAbsent(true);
-      case Precondition.Present() -> condition.setPresent(true);
-    };
-  }
-
-  private static Precondition precondition(Condition condition) {
-    return switch (condition.getTestCase()) {
-      case REVISION_IS -> new Precondition.RevisionIs(condition.getRevisionIs());
-      case ABSENT -> Precondition.ABSENT;
-      case PRESENT -> Precondition.PRESENT;
-      case TEST_NOT_SET -> Precondition.NONE;
-    };
-  }
-
-  private static ByteString wrap(byte[] bytes) {
-    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 }

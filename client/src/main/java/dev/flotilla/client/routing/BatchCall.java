@@ -43,7 +43,7 @@ final class BatchCall {
     Map<Integer, Part> open = new LinkedHashMap<>();
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
     for (KvRequest request : requests) {
-      if (!(request instanceof KvRequest.OnKey write && request.command())) {
+      if (!(request instanceof KvRequest.Write write)) {
         answers.add(router.execute(request, remainingTime()));
         continue;
       }
@@ -67,8 +67,8 @@ final class BatchCall {
     return new CallOptions(timeoutNanos, null).after(router.now() - startNanos);
   }
 
-  private static int sizeOf(KvRequest.OnKey write) {
-    return write.key().length + (write instanceof KvRequest.Put put ? put.value().length : 0);
+  private static int sizeOf(KvRequest.Write write) {
+    return write.operation().bytes(write.message());
   }
 
   /** Whether a write of a batch that has failed so may fare better alone. */
@@ -83,22 +83,22 @@ final class BatchCall {
 
   /** Writes to one group that share a command. */
   private final class Part {
-    private final List<SlotRequest> writes = new ArrayList<>();
+    private final List<KvRequest.Write> writes = new ArrayList<>();
     private final List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
     private int bytes;
 
     /** With the lowest, a client's batches use few sessions, and each drops the answers before. */
     private int lowestSlot = Slots.COUNT;
 
-    boolean hasRoomFor(KvRequest.OnKey write) {
+    boolean hasRoomFor(KvRequest.Write write) {
       return write.combinable()
-          && writes.getFirst().request().combinable()
+          && writes.getFirst().combinable()
           && writes.size() < MAX_WRITES
           && (long) bytes + sizeOf(write) <= MAX_BYTES;
     }
 
-    CompletableFuture<KvAnswer> add(KvRequest.OnKey write, int slot) {
-      writes.add(new SlotRequest(write));
+    CompletableFuture<KvAnswer> add(KvRequest.Write write, int slot) {
+      writes.add(write);
       answers.add(new CompletableFuture<>());
       bytes += sizeOf(write);
       lowestSlot = Math.min(lowestSlot, slot);
@@ -119,7 +119,7 @@ final class BatchCall {
     private void sendAlone(int write) {
       var unused =
           router
-              .execute(writes.get(write).request(), remainingTime())
+              .execute(writes.get(write), remainingTime())
               .thenAccept(answers.get(write)::complete);
     }
 
@@ -158,7 +158,7 @@ final class BatchCall {
       CommandResult result = ((BatchRequest.Results) answer).results().get(write);
       return result.getStatus() == Status.STATUS_SKIPPED
           ? null
-          : writes.get(write).decodeCommand(answer.group(), answer.term(), result);
+          : SlotRequest.decodeCommand(answer.group(), answer.term(), result);
     }
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param sessionSlot holds the session that makes the command exactly-once, so a retry follows it
  */
-record BatchRequest(List<SlotRequest> writes, int sessionSlot, int bytes)
+record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int bytes)
     implements GroupRequest<GroupAnswer> {
 
   /**
@@ -32,8 +32,8 @@ record BatchRequest(List<SlotRequest> writes, int sessionSlot, int bytes)
   }
 
   @Override
-  public KvRequest.Op op() {
-    return KvRequest.Op.BATCH;
+  public Op op() {
+    return Op.BATCH;
   }
 
   @Override
@@ -55,10 +55,10 @@ record BatchRequest(List<SlotRequest> writes, int sessionSlot, int bytes)
   @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
     Batch.Builder batch = Batch.newBuilder().setSessionSlot(sessionSlot);
-    for (SlotRequest write : writes) {
-      batch.addCommands(write.toCommand(Command.newBuilder()));
+    for (KvRequest.Write write : writes) {
+      batch.addCommands(write.message());
     }
-    return SlotRequest.commandOf(identity).setBatch(batch).build().toByteString();
+    return SlotRequest.numbered(Command.newBuilder().setBatch(batch), identity);
   }
 
   @Override
@@ -68,7 +68,7 @@ record BatchRequest(List<SlotRequest> writes, int sessionSlot, int bytes)
       return new Results(group, reply.getTerm(), result.getResultsList());
     }
     // A batch as a whole is refused with the same statuses as a single write.
-    if (writes.getFirst().decodeCommand(group, reply.getTerm(), result)
+    if (SlotRequest.decodeCommand(group, reply.getTerm(), result)
         instanceof KvAnswer.Failed failed) {
       return failed;
     }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Op;
 import dev.flotilla.proto.client.v1.Reply;
 import org.jspecify.annotations.Nullable;
 

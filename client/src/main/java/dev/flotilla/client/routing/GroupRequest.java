@@ -16,13 +16,13 @@ interface GroupRequest<A extends GroupAnswer> {
   /** The group that serves the request under this table. */
   int group(SlotTable slots);
 
-  KvRequest.Op op();
+  Op op();
 
   default boolean command() {
     return op().command();
   }
 
-  /** Whether the answer may have more than {@link KvRequest.Get#INLINE_BYTES}. */
+  /** Whether the answer may have more than {@link KvRequest#INLINE_BYTES}. */
   boolean largeAnswer();
 
   /** Size of the keys and values, for the limit on requests in flight. */

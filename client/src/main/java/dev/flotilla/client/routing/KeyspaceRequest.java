@@ -5,7 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Op;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;

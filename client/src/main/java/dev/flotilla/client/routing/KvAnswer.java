@@ -1,6 +1,8 @@
 package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -9,29 +11,46 @@ import org.jspecify.annotations.Nullable;
 public sealed interface KvAnswer extends GroupAnswer {
 
   /**
-   * A put, delete or touch took effect, or the key of a delete or touch was absent.
+   * A write took effect, or found no key to change.
    *
-   * @param revision the key's revision from now on; 0 when it was absent
+   * @param result as the group gave it; the operation's message says which fields it fills
    */
-  record Written(int group, long term, long revision, boolean existed) implements KvAnswer {}
+  record Written(int group, long term, CommandResult result) implements KvAnswer {
+    public Written(int group, long term, long revision, boolean existed) {
+      this(group, term, revision, existed, 0);
+    }
+
+    public Written(int group, long term, long revision, boolean existed, long number) {
+      this(
+          group,
+          term,
+          CommandResult.newBuilder()
+              .setStatus(Status.STATUS_OK)
+              .setRevision(revision)
+              .setExisted(existed)
+              .setNumber(number)
+              .build());
+    }
+
+    /** The key's revision from now on; 0 when it was absent and still is. */
+    public long revision() {
+      return result.getRevision();
+    }
+
+    public boolean existed() {
+      return result.getExisted();
+    }
+  }
 
   /**
-   * A delete or touch took effect and returned the value.
+   * A write took effect and returned the value.
    *
    * @param revision of the returned value
    */
   record Returned(int group, long term, long revision, ByteString value) implements KvAnswer {}
 
   /**
-   * An add took effect.
-   *
-   * @param revision the key's new revision
-   */
-  record Added(int group, long term, long revision, boolean existed, long sum)
-      implements KvAnswer {}
-
-  /**
-   * An add had no effect because the sum would be outside its bounds or 64 bits.
+   * A write had no effect because the counter would leave its bounds or 64 bits.
    *
    * @param revision the key's, 0 when absent
    * @param value the counter's current value
@@ -44,7 +63,7 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   /**
-   * The precondition did not hold; no effect.
+   * The condition did not hold; no effect.
    *
    * @param revision the key's, 0 when absent
    */

@@ -1,159 +1,159 @@
 package dev.flotilla.client.routing;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.KeyUse;
+import dev.flotilla.proto.operation.Operation;
+import dev.flotilla.proto.operation.QueryOperation;
 import dev.flotilla.range.KeyInterval;
-import java.util.EnumSet;
-import java.util.Locale;
+import java.util.List;
 
-/** One operation. Arrays are not copied and must not be changed afterwards. */
+/**
+ * A request to the sharded store. Its kinds differ in how they are routed. An operation on a key is
+ * a message of kv.proto that passes through unchanged; its {@link Operation} describes it.
+ */
 public sealed interface KvRequest {
+  /** Every read may ask for a value of this size without reserving memory for it. */
+  int INLINE_BYTES = 16 << 10;
+
   Op op();
+
+  /** The keys that the caller needs rights for. */
+  List<KeyUse> uses();
 
   /** Whether the operation may change state. */
   default boolean command() {
-    return op().command;
+    return op().command();
   }
 
-  /** Whether the answer may have more than {@link Get#INLINE_BYTES}. */
+  /** Whether the answer may have more than {@link #INLINE_BYTES}. */
   default boolean largeAnswer() {
     return false;
   }
 
   /** Whether it is a write whose answer has no value, so that many can share a command. */
   default boolean combinable() {
-    return switch (this) {
-      case Delete delete -> !delete.returnValue();
-      case Touch touch -> !touch.returnValue();
-      default -> this instanceof Put || this instanceof Add;
-    };
+    return false;
   }
 
   /** An operation on one key. It is routed by that key, and follows it to another group. */
   sealed interface OnKey extends KvRequest {
-    byte[] key();
-  }
+    ByteString key();
 
-  enum Op {
-    PUT(true),
-    DELETE(true),
-    ADD(true),
-    GET(false),
-    SCAN(false),
-    TOUCH(true),
-    PROBE(true),
-    MVCC_COMMAND(true),
-    MVCC_QUERY(false),
-    /** A long poll for changes. */
-    MVCC_WATCH(false),
-    /** Sent only by the control plane, as is the next one. */
-    RAW_COMMAND(true),
-    RAW_QUERY(false),
-    /** Several writes in one command. Each of them is measured, the command is not. */
-    BATCH(true);
-
-    private final String text = name().toLowerCase(Locale.ROOT);
-    private final boolean command;
-
-    Op(boolean command) {
-      this.command = command;
-    }
-
-    /** The operations that users' requests cause, which have metrics. */
-    public static Op[] measured() {
-      return EnumSet.complementOf(EnumSet.of(RAW_COMMAND, RAW_QUERY, BATCH)).toArray(Op[]::new);
-    }
-
-    /** Whether it may change state. */
-    boolean command() {
-      return command;
-    }
-
-    /** The tag value in metrics. */
-    public String text() {
-      return text;
+    /** The size of the value that it carries. */
+    default int valueBytes() {
+      return 0;
     }
   }
 
   /**
-   * @param ttlMillis 0 = no expiry
-   * @param restoredRevision for imports; 0 = the next one
-   */
-  record Put(
-      byte[] key, byte[] value, Precondition precondition, long ttlMillis, long restoredRevision)
-      implements OnKey {
-    public Put(byte[] key, byte[] value, Precondition precondition, long ttlMillis) {
-      this(key, value, precondition, ttlMillis, 0);
-    }
-
-    @Override
-    public Op op() {
-      return Op.PUT;
-    }
-  }
-
-  /**
-   * @param returnValue whether to answer with the deleted value
-   */
-  record Delete(byte[] key, Precondition precondition, boolean returnValue) implements OnKey {
-    public Delete(byte[] key, Precondition precondition) {
-      this(key, precondition, false);
-    }
-
-    @Override
-    public Op op() {
-      return Op.DELETE;
-    }
-  }
-
-  /**
-   * Gives a present key a new time to live. Its value and revision stay as they are.
+   * A command on one key.
    *
-   * @param ttlMillis 0 = no expiry
-   * @param returnValue whether to answer with the value
+   * @param message without an identity: the router or the {@link CallOptions} supply one
    */
-  record Touch(byte[] key, Precondition precondition, long ttlMillis, boolean returnValue)
-      implements OnKey {
+  record Write(Command message) implements OnKey {
+    public Write {
+      requireOnKey(CommandOperation.of(message));
+    }
+
+    public Write(Command.Builder message) {
+      this(message.build());
+    }
+
+    public CommandOperation operation() {
+      return CommandOperation.of(message);
+    }
+
     @Override
     public Op op() {
-      return Op.TOUCH;
+      return Op.of(operation());
+    }
+
+    @Override
+    public ByteString key() {
+      return operation().key(message);
+    }
+
+    @Override
+    public int valueBytes() {
+      return operation().valueBytes(message);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return operation().uses(message);
+    }
+
+    @Override
+    public boolean combinable() {
+      return operation().fitsBatch(message);
     }
   }
 
-  /**
-   * Adds to a counter, unless the sum would be outside the bounds.
-   *
-   * @param ttlMillis applies when the add creates the counter; 0 = no expiry
-   */
-  record Add(byte[] key, long delta, long min, long max, long ttlMillis) implements OnKey {
-    @Override
-    public Op op() {
-      return Op.ADD;
+  /** A query on one key. */
+  record Read(Query message, Consistency consistency) implements OnKey {
+    public Read {
+      requireOnKey(QueryOperation.of(message));
     }
-  }
 
-  /**
-   * Reads a key. A value larger than {@code maxValueBytes} is left out of the answer, which then
-   * gives its size.
-   *
-   * @param maxValueBytes 0 = no value
-   */
-  record Get(byte[] key, int maxValueBytes, Consistency consistency) implements OnKey {
-    /** Every read may ask for a value of this size without reserving memory for it. */
-    public static final int INLINE_BYTES = 16 << 10;
-
-    public Get {
+    /**
+     * Reads a key's value. The array is not copied and must not be changed afterwards.
+     *
+     * @param maxValueBytes see {@link #maxValueBytes}
+     */
+    public static Read ofValue(byte[] key, int maxValueBytes, Consistency consistency) {
       if (maxValueBytes < 0) {
         throw new IllegalArgumentException("maxValueBytes is negative: " + maxValueBytes);
       }
+      Get.Builder get =
+          Get.newBuilder()
+              .setKey(UnsafeByteOperations.unsafeWrap(key))
+              .setMaxValueBytes(maxValueBytes);
+      return new Read(Query.newBuilder().setGet(get).build(), consistency);
+    }
+
+    public QueryOperation operation() {
+      return QueryOperation.of(message);
+    }
+
+    /** A larger value is left out of the answer, which then gives its size. 0 = no value. */
+    public int maxValueBytes() {
+      return operation().maxValueBytes(message);
+    }
+
+    Read withMaxValueBytes(int bytes) {
+      return new Read(operation().withMaxValueBytes(message, bytes), consistency);
     }
 
     @Override
     public Op op() {
-      return Op.GET;
+      return Op.of(operation());
+    }
+
+    @Override
+    public ByteString key() {
+      return operation().key(message);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return operation().uses(message);
     }
 
     @Override
     public boolean largeAnswer() {
-      return maxValueBytes > INLINE_BYTES;
+      return maxValueBytes() > INLINE_BYTES;
+    }
+  }
+
+  /** Without a key, a message would have no slot, and would pass the check of rights unseen. */
+  private static void requireOnKey(Operation<?> operation) {
+    if (!operation.isOnKey()) {
+      throw new IllegalArgumentException("not an operation on one key: " + operation.text());
     }
   }
 
@@ -164,7 +164,12 @@ public sealed interface KvRequest {
   record Probe(int group) implements KvRequest {
     @Override
     public Op op() {
-      return Op.PROBE;
+      return Op.of(CommandOperation.TICK);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return List.of();
     }
   }
 
@@ -189,7 +194,12 @@ public sealed interface KvRequest {
 
     @Override
     public Op op() {
-      return Op.SCAN;
+      return Op.of(QueryOperation.LIST);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return List.of(new KeyUse(range, true, false));
     }
 
     @Override
@@ -205,21 +215,5 @@ public sealed interface KvRequest {
     LEASE,
     /** Sees the state that some replica has applied. */
     STALE
-  }
-
-  /** Condition on the key for a command to take effect. */
-  sealed interface Precondition {
-    Precondition NONE = new None();
-    Precondition ABSENT = new Absent();
-    Precondition PRESENT = new Present();
-
-    record None() implements Precondition {}
-
-    /** The key is present with exactly this revision. */
-    record RevisionIs(long revision) implements Precondition {}
-
-    record Absent() implements Precondition {}
-
-    record Present() implements Precondition {}
   }
 }

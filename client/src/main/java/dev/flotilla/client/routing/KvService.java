@@ -1,7 +1,7 @@
 package dev.flotilla.client.routing;
 
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +31,7 @@ public interface KvService {
 
   /** Whether {@link #executeAll} may put several writes with these options into one command. */
   default boolean combinesWrites(CallOptions options) {
-    return options.identity() == null && layout().level() >= Levels.V0_3;
+    return options.identity() == null && layout().level() >= CommandOperation.BATCH.level();
   }
 
   /** The newest known layout. Sends no requests. */

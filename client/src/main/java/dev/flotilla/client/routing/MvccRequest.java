@@ -16,8 +16,8 @@ public sealed interface MvccRequest {
   /**
    * @param minIndex only for stale reads: the replica answers once it has applied this log index. A
    *     long poll passes the index of its last answer plus one, and repeats on timeout. 0 = at once
-   * @param large whether the answer may have more than {@link KvRequest.Get#INLINE_BYTES}. Only a
-   *     few large reads may be in flight, so avoid them for concurrent long polls
+   * @param large whether the answer may have more than {@link KvRequest#INLINE_BYTES}. Only a few
+   *     large reads may be in flight, so avoid them for concurrent long polls
    */
   record Read(int group, Query query, Consistency consistency, long minIndex, boolean large)
       implements MvccRequest {}

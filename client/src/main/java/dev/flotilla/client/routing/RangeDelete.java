@@ -3,7 +3,8 @@ package dev.flotilla.client.routing;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -88,8 +89,8 @@ public record RangeDelete(KvService service, PagedScan lists) {
     List<CompletableFuture<KvAnswer>> answers =
         keys.stream()
             .limit(MAX_IN_FLIGHT)
-            .map(key -> new KvRequest.Delete(key.name().toByteArray(), Precondition.NONE))
-            .map(delete -> service.execute(delete, options))
+            .map(key -> Command.newBuilder().setDelete(Delete.newBuilder().setKey(key.name())))
+            .map(delete -> service.execute(new KvRequest.Write(delete), options))
             .toList();
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
         .thenCompose(ignored ->

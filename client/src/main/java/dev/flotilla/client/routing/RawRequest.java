@@ -13,7 +13,7 @@ public sealed interface RawRequest {
   record Command(int group, ByteString body) implements RawRequest {}
 
   /**
-   * @param large whether the answer may have more than {@link KvRequest.Get#INLINE_BYTES}
+   * @param large whether the answer may have more than {@link KvRequest#INLINE_BYTES}
    */
   record Query(int group, ByteString body, Consistency consistency, boolean large)
       implements RawRequest {}

@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Op;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.ReadConsistency;

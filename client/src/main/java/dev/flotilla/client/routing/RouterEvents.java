@@ -18,11 +18,11 @@ public interface RouterEvents {
   default void retried(int group, RetryReason reason) {}
 
   /** A request was answered, after it was sent or waited for a leader. */
-  default void finished(KvRequest.Op op, GroupAnswer answer, long durationNanos) {}
+  default void finished(Op op, GroupAnswer answer, long durationNanos) {}
 
   /**
    * A request was refused at once, without being sent. Its duration must not count in latency
    * metrics.
    */
-  default void refused(KvRequest.Op op, KvAnswer.Failed answer) {}
+  default void refused(Op op, KvAnswer.Failed answer) {}
 }

@@ -2,7 +2,6 @@ package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
@@ -10,22 +9,15 @@ import dev.flotilla.client.routing.KvAnswer.Failed;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Condition;
-import dev.flotilla.proto.kv.v1.Delete;
-import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.List;
-import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
-import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,7 +35,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   @Override
-  public KvRequest.Op op() {
+  public Op op() {
     return request.op();
   }
 
@@ -54,24 +46,21 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
 
   @Override
   public int bytes() {
-    // The number of the other requests limits them well enough: they hold only keys.
-    return request instanceof KvRequest.Put put ? put.key().length + put.value().length : 0;
+    return request instanceof KvRequest.Write write
+        ? write.operation().budgetBytes(write.message())
+        : 0;
   }
 
   @Override
   public Consistency consistency() {
-    return request instanceof KvRequest.Get get ? get.consistency() : Consistency.LINEARIZABLE;
+    return request instanceof KvRequest.Read read ? read.consistency() : Consistency.LINEARIZABLE;
   }
 
   @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
     return switch (request) {
-      case KvRequest.Get get ->
-          Query.newBuilder()
-              .setGet(
-                  Get.newBuilder().setKey(wrap(get.key())).setMaxValueBytes(get.maxValueBytes()))
-              .build()
-              .toByteString();
+      case KvRequest.Write write -> numbered(write.message().toBuilder(), identity);
+      case KvRequest.Read read -> read.message().toByteString();
       case KvRequest.Scan scan ->
           Query.newBuilder()
               .setList(
@@ -84,80 +73,23 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setFollowsMoves(true))
               .build()
               .toByteString();
-      default -> toCommand(commandOf(identity)).toByteString();
+      case KvRequest.Probe unused ->
+          numbered(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
     };
   }
 
-  /** Completes a command with this request's operation. */
-  Command toCommand(Command.Builder command) {
-    return switch (request) {
-      case KvRequest.Put put -> {
-        Put.Builder message =
-            Put.newBuilder()
-                .setKey(wrap(put.key()))
-                .setValue(wrap(put.value()))
-                .setTtlMillis(put.ttlMillis())
-                .setRestoredRevision(put.restoredRevision());
-        if (!(put.precondition() instanceof Precondition.None)) {
-          message.setCondition(condition(put.precondition()));
-        }
-        yield command.setPut(message).build();
-      }
-      case KvRequest.Delete delete ->
-          command
-              .setDelete(
-                  Delete.newBuilder()
-                      .setKey(wrap(delete.key()))
-                      .setCondition(condition(delete.precondition()))
-                      .setReturnValue(delete.returnValue()))
-              .build();
-      case KvRequest.Add add ->
-          command
-              .setAdd(
-                  Add.newBuilder()
-                      .setKey(wrap(add.key()))
-                      .setDelta(add.delta())
-                      .setMin(add.min())
-                      .setMax(add.max())
-                      .setTtlMillis(add.ttlMillis()))
-              .build();
-      case KvRequest.Touch touch ->
-          command
-              .setTouch(
-                  Touch.newBuilder()
-                      .setKey(wrap(touch.key()))
-                      .setCondition(condition(touch.precondition()))
-                      .setTtlMillis(touch.ttlMillis())
-                      .setReturnValue(touch.returnValue()))
-              .build();
-      case KvRequest.Probe unused -> command.setTick(Tick.getDefaultInstance()).build();
-      default -> throw new IllegalStateException("not a command: " + request.op());
-    };
-  }
-
-  static Command.Builder commandOf(@Nullable CallerIdentity identity) {
+  /** The bytes of a command with its identity. */
+  static ByteString numbered(Command.Builder command, @Nullable CallerIdentity identity) {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
     }
-    return Command.newBuilder()
+    return command
         .setClientIdHigh(identity.clientHigh())
         .setClientIdLow(identity.clientLow())
         .setSeq(identity.seq())
-        .setAckedBelow(identity.ackedBelow());
-  }
-
-  private static ByteString wrap(byte[] bytes) {
-    return UnsafeByteOperations.unsafeWrap(bytes);
-  }
-
-  private static Condition condition(Precondition precondition) {
-    return switch (precondition) {
-      case Precondition.None none -> Condition.getDefaultInstance();
-      case Precondition.RevisionIs is ->
-          Condition.newBuilder().setRevisionIs(is.revision()).build();
-      case Precondition.Absent absent -> Condition.newBuilder().setAbsent(true).build();
-      case Precondition.Present present -> Condition.newBuilder().setPresent(true).build();
-    };
+        .setAckedBelow(identity.ackedBelow())
+        .build()
+        .toByteString();
   }
 
   /**
@@ -171,7 +103,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     if (command()) {
       return decodeCommand(group, term, CommandResult.parseFrom(bytes));
     }
-    KvAnswer.Found found = request instanceof KvRequest.Get ? found(group, term, bytes) : null;
+    KvAnswer.Found found = request instanceof KvRequest.Read ? found(group, term, bytes) : null;
     return found == null ? decodeQuery(group, term, QueryResult.parseFrom(bytes)) : found;
   }
 
@@ -212,15 +144,12 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
         : null;
   }
 
-  KvAnswer decodeCommand(int group, long term, CommandResult result) {
+  static KvAnswer decodeCommand(int group, long term, CommandResult result) {
     return switch (result.getStatus()) {
       case STATUS_OK ->
           result.hasValue()
               ? new KvAnswer.Returned(group, term, result.getRevision(), result.getValue())
-              : request instanceof KvRequest.Add
-                  ? new KvAnswer.Added(
-                      group, term, result.getRevision(), result.getExisted(), result.getNumber())
-                  : new KvAnswer.Written(group, term, result.getRevision(), result.getExisted());
+              : new KvAnswer.Written(group, term, result);
       case STATUS_CONDITION_FAILED ->
           new KvAnswer.ConditionFailed(group, term, result.getRevision());
       case STATUS_OUT_OF_BOUNDS ->
@@ -243,20 +172,20 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_SLOT_MOVING -> slotMoving(group, term);
       case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
       case STATUS_INVALID -> invalid(group, term, result.getMessage());
-      default -> unknownStatus(group, term);
+      default -> unknownStatus(group, term, true);
     };
   }
 
-  private KvAnswer decodeQuery(int group, long term, QueryResult result) {
+  private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
     return switch (result.getStatus()) {
       case STATUS_OK ->
-          // A scan: found() has already read the answer to a successful get.
+          // A scan: found() has already read the answer to a successful read of a key.
           keys(group, term, result);
       case STATUS_SLOT_MOVING -> slotMoving(group, term);
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_INVALID -> invalid(group, term, result.getMessage());
-      default -> unknownStatus(group, term);
+      default -> unknownStatus(group, term, false);
     };
   }
 
@@ -306,9 +235,9 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
         message.isEmpty() ? "the group refused the request as invalid" : message);
   }
 
-  private KvAnswer unknownStatus(int group, long term) {
+  private static KvAnswer unknownStatus(int group, long term, boolean command) {
     return Failed.unanswered(
-        group, term, FailureCode.INTERNAL, command(), "the group's answer has an unknown status");
+        group, term, FailureCode.INTERNAL, command, "the group's answer has an unknown status");
   }
 
   @Override

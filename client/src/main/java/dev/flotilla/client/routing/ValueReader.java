@@ -37,7 +37,7 @@ public final class ValueReader {
    * @param get its {@code maxValueBytes} is the size that needs no reservation
    */
   public CompletableFuture<KvAnswer> read(
-      KvRequest.Get get, CallOptions options, MemoryQuota quota) {
+      KvRequest.Read get, CallOptions options, MemoryQuota quota) {
     long startNanos = ticker.nanoTime();
     return service
         .execute(get, options)
@@ -53,18 +53,18 @@ public final class ValueReader {
    * @param seen the answer of that read
    */
   public CompletableFuture<KvAnswer> readLarge(
-      KvRequest.Get get, Found seen, CallOptions options, MemoryQuota quota) {
+      KvRequest.Read get, Found seen, CallOptions options, MemoryQuota quota) {
     return new LargeRead(get, options, quota, ticker.nanoTime()).enlarge(seen);
   }
 
   private final class LargeRead {
-    private final KvRequest.Get get;
+    private final KvRequest.Read get;
     private final CallOptions options;
     private final MemoryQuota quota;
     private final long startNanos;
     private int reservedBytes;
 
-    LargeRead(KvRequest.Get get, CallOptions options, MemoryQuota quota, long startNanos) {
+    LargeRead(KvRequest.Read get, CallOptions options, MemoryQuota quota, long startNanos) {
       this.get = get;
       this.options = options;
       this.quota = quota;
@@ -92,7 +92,7 @@ public final class ValueReader {
                   "no time was left to read the value of " + seen.valueBytes() + " bytes");
             }
             return service
-                .execute(new KvRequest.Get(get.key(), reservedBytes, get.consistency()), left)
+                .execute(get.withMaxValueBytes(reservedBytes), left)
                 .thenCompose(answer ->
                     answer instanceof Found found && !found.complete()
                         ? enlarge(found)

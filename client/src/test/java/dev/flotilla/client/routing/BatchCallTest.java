@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.FakeNodes.Asked;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
@@ -35,7 +34,7 @@ class BatchCallTest extends RouterScene {
   }
 
   private static KvRequest write(int number, int valueBytes) {
-    return new KvRequest.Put(bytes("k" + number), new byte[valueBytes], Precondition.NONE, 0);
+    return TestWrites.put(bytes("k" + number), new byte[valueBytes]);
   }
 
   private static List<KvRequest> writes(int count) {
@@ -79,7 +78,7 @@ class BatchCallTest extends RouterScene {
 
   @Test
   void largeWritesAndThoseThatReturnAValueTravelAloneInTheirTurn() {
-    KvRequest take = new KvRequest.Delete(bytes("k0"), Precondition.NONE, true);
+    KvRequest take = TestWrites.getAndDelete(bytes("k0"));
     KvRequest small = write(0, 1);
 
     answers(List.of(small, small, take, small, small, write(0, BatchCall.MAX_BYTES), small, small));

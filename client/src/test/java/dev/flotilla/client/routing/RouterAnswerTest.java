@@ -123,7 +123,7 @@ final class RouterAnswerTest extends RouterScene {
     nodes.frozen(1);
     CompletableFuture<KvAnswer> answer =
         router.execute(
-            new KvRequest.Get(bytes("k"), KvRequest.Get.INLINE_BYTES, Consistency.LINEARIZABLE),
+            KvRequest.Read.ofValue(bytes("k"), KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE),
             CallOptions.DEFAULT);
     time.pass(Duration.ofMillis(5_001));
     assertThat(failed(answer).code()).isEqualTo(FailureCode.TIMEOUT);
@@ -273,7 +273,7 @@ final class RouterAnswerTest extends RouterScene {
 
   private CompletableFuture<KvAnswer> readLarge() {
     return router.execute(
-        new KvRequest.Get(bytes("k"), 1 << 20, Consistency.LINEARIZABLE), CallOptions.DEFAULT);
+        KvRequest.Read.ofValue(bytes("k"), 1 << 20, Consistency.LINEARIZABLE), CallOptions.DEFAULT);
   }
 
   @Test
@@ -471,8 +471,7 @@ final class RouterAnswerTest extends RouterScene {
   void aGroupTakesOnlySoManyBytesAtOnce() {
     nodes.noLeader(GROUP);
     int requestBytes = 4 << 20;
-    KvRequest large =
-        new KvRequest.Put(new byte[1], new byte[requestBytes - 1], KvRequest.Precondition.NONE, 0);
+    KvRequest large = TestWrites.put(new byte[1], new byte[requestBytes - 1]);
     for (long held = 0; held < GroupRoute.MAX_IN_FLIGHT_BYTES; held += requestBytes) {
       assertThat(router.execute(large, CallOptions.DEFAULT)).isNotDone();
     }

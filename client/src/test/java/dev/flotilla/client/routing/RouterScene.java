@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.routing.FakeNodes.Asked;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -50,7 +49,7 @@ abstract class RouterScene {
     }
 
     @Override
-    public void finished(KvRequest.Op op, GroupAnswer answer, long durationNanos) {
+    public void finished(Op op, GroupAnswer answer, long durationNanos) {
       finished++;
       if (failure != null) {
         throw failure;
@@ -58,7 +57,7 @@ abstract class RouterScene {
     }
 
     @Override
-    public void refused(KvRequest.Op op, KvAnswer.Failed answer) {
+    public void refused(Op op, KvAnswer.Failed answer) {
       refused++;
     }
 
@@ -102,7 +101,7 @@ abstract class RouterScene {
   }
 
   CompletableFuture<KvAnswer> put(String key, CallOptions options) {
-    return router.execute(new KvRequest.Put(bytes(key), bytes("v"), Precondition.NONE, 0), options);
+    return router.execute(TestWrites.put(bytes(key), bytes("v")), options);
   }
 
   CircuitBreaker.State state() {

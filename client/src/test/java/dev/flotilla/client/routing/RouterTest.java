@@ -226,7 +226,7 @@ final class RouterTest extends RouterScene {
     nodes.down(2);
     CompletableFuture<KvAnswer> answer =
         router.execute(
-            new KvRequest.Get(bytes("k"), KvRequest.Get.INLINE_BYTES, Consistency.STALE),
+            KvRequest.Read.ofValue(bytes("k"), KvRequest.INLINE_BYTES, Consistency.STALE),
             CallOptions.DEFAULT);
     time.pass(Duration.ofMillis(100));
     assertThat(answer.join()).isInstanceOf(KvAnswer.Absent.class);

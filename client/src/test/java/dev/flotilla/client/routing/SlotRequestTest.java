@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class SlotRequestTest {
   private static KvAnswer.Found found(QueryResult.Builder result) throws IOException {
     return (KvAnswer.Found)
-        new SlotRequest(new KvRequest.Get(new byte[] {'k'}, 100, Consistency.LINEARIZABLE))
+        new SlotRequest(KvRequest.Read.ofValue(new byte[] {'k'}, 100, Consistency.LINEARIZABLE))
             .decode(
                 1,
                 Reply.newBuilder()

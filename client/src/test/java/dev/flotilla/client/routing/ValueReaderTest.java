@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class ValueReaderTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final KvRequest.Get GET =
-      new KvRequest.Get(new byte[] {'k'}, 10, Consistency.LEASE);
+  private static final KvRequest.Read GET =
+      KvRequest.Read.ofValue(new byte[] {'k'}, 10, Consistency.LEASE);
 
   private long nowNanos;
 
@@ -29,7 +29,7 @@ class ValueReaderTest {
 
   /** A read takes a second. */
   private KvAnswer read(KvRequest request, CallOptions options) {
-    KvRequest.Get get = (KvRequest.Get) request;
+    KvRequest.Read get = (KvRequest.Read) request;
     assertThat(get.consistency()).isEqualTo(Consistency.LEASE);
     assertThat(options.timeoutNanos()).isEqualTo(5 * SECOND - nowNanos);
     int size = sizes.get(Math.min(limits.size(), sizes.size() - 1));

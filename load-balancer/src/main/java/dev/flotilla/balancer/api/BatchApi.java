@@ -113,7 +113,7 @@ final class BatchApi {
       int count = running.size() + permits.size();
       boolean fits =
           (combines && operation.combinable())
-              || count < (operation instanceof KvRequest.Get ? maxReads : MAX_RUNNING);
+              || count < (operation instanceof KvRequest.Read ? maxReads : MAX_RUNNING);
       Permit permit =
           count == 0 ? batch.sequentialChild() : fits ? batch.tryConcurrentChild() : null;
       if (permit == null) {
@@ -149,7 +149,7 @@ final class BatchApi {
       throws IOException {
     if (!(answer instanceof KvAnswer.Found found
         && !found.complete()
-        && running.operation() instanceof KvRequest.Get get)) {
+        && running.operation() instanceof KvRequest.Read get)) {
       return answer;
     }
     try {
@@ -182,7 +182,9 @@ final class BatchApi {
     switch (answer) {
       case KvAnswer.Found found -> json.raw(",").bytes("value", found.value());
       case KvAnswer.Returned returned -> json.raw(",").bytes("value", returned.value());
-      case KvAnswer.Added added -> json.raw(",\"sum\":").number(added.sum());
+      case KvAnswer.Written added
+          when operation instanceof KvRequest.Write write && write.message().hasAdd() ->
+          json.raw(",\"sum\":").number(added.result().getNumber());
       default -> {}
     }
     json.raw("}");

@@ -5,7 +5,8 @@ import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.Conditions;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -105,27 +106,27 @@ final class BatchParser {
     byte[] key = bytes(json, "key", "key_base64");
     long ttl = json.has("ttl") || op.equals("touch") ? Durations.ttlMillis(text(json, "ttl")) : 0;
     return switch (op) {
-      case "get" -> new KvRequest.Get(key, KvRequest.Get.INLINE_BYTES, Consistency.LINEARIZABLE);
-      case "delete" -> new KvRequest.Delete(key, condition(json), flag(json, "return_value"));
-      case "touch" -> new KvRequest.Touch(key, condition(json), ttl, flag(json, "return_value"));
+      case "get" -> KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE);
+      case "delete" -> Writes.delete(key, condition(json), flag(json, "return_value"));
+      case "touch" -> Writes.touch(key, condition(json), ttl, flag(json, "return_value"));
       case "add" -> {
         long min = json.has("min") ? number(json, "min") : Long.MIN_VALUE;
         long max = json.has("max") ? number(json, "max") : Long.MAX_VALUE;
-        yield new KvRequest.Add(key, number(json, "delta"), min, max, ttl);
+        yield Writes.add(key, number(json, "delta"), min, max, ttl);
       }
-      default -> new KvRequest.Put(key, bytes(json, "value", "value_base64"), condition(json), ttl);
+      default -> Writes.put(key, bytes(json, "value", "value_base64"), condition(json), ttl);
     };
   }
 
-  private static Precondition condition(JsonNode json) {
+  private static Condition condition(JsonNode json) {
     boolean absent = flag(json, "if_absent");
     boolean present = flag(json, "if_present");
     boolean revision = json.has("if_revision");
     require(revision ? !absent && !present : !absent || !present, "expected one condition at most");
     if (revision) {
-      return new Precondition.RevisionIs(number(json, "if_revision"));
+      return Conditions.revisionIs(number(json, "if_revision"));
     }
-    return absent ? Precondition.ABSENT : present ? Precondition.PRESENT : Precondition.NONE;
+    return absent ? Conditions.ABSENT : present ? Conditions.PRESENT : Conditions.NONE;
   }
 
   private static byte[] bytes(JsonNode json, String name, String encodedName) {

@@ -8,7 +8,8 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.Conditions;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -24,12 +25,12 @@ final class ConditionalWrite {
   private static final int MAX_ATTEMPTS = 16;
 
   /** Never holds, and so only asks for the revision. */
-  private static final Precondition NEVER = new Precondition.RevisionIs(Long.MAX_VALUE);
+  private static final Condition NEVER = Conditions.revisionIs(Long.MAX_VALUE);
 
   private final KvCalls calls;
   private final WebRequest request;
   private final Preconditions conditions;
-  private final Function<Precondition, KvRequest> command;
+  private final Function<Condition, KvRequest.Write> command;
   private final boolean creates;
   private final CallOptions options;
   private final LongSupplier nanoTime;
@@ -39,13 +40,13 @@ final class ConditionalWrite {
       KvCalls calls,
       WebRequest request,
       Preconditions conditions,
-      Function<Precondition, KvRequest> command,
+      Function<Condition, KvRequest.Write> command,
       LongSupplier nanoTime) {
     this.calls = calls;
     this.request = request;
     this.conditions = conditions;
     this.command = command;
-    this.creates = command.apply(NEVER) instanceof KvRequest.Put;
+    this.creates = KvCalls.creates(command.apply(NEVER));
     this.options = CallHeaders.parse(request);
     this.nanoTime = nanoTime;
     long max = calls.gate().limits().maxTimeout().toNanos();
@@ -55,10 +56,10 @@ final class ConditionalWrite {
 
   /** Fails with {@link HttpProblem} when a command fails. */
   CompletableFuture<KvAnswer> execute() {
-    return attempt(0, creates && conditions.holdAt(0) ? Precondition.ABSENT : NEVER);
+    return attempt(0, creates && conditions.holdAt(0) ? Conditions.ABSENT : NEVER);
   }
 
-  private CompletableFuture<KvAnswer> attempt(int number, Precondition precondition) {
+  private CompletableFuture<KvAnswer> attempt(int number, Condition precondition) {
     long leftNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
     return request
         .permit()
@@ -80,8 +81,8 @@ final class ConditionalWrite {
           return attempt(
               number + 1,
               failed.revision() == 0
-                  ? Precondition.ABSENT
-                  : new Precondition.RevisionIs(failed.revision()));
+                  ? Conditions.ABSENT
+                  : Conditions.revisionIs(failed.revision()));
         });
   }
 

@@ -14,7 +14,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.operation.Conditions;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -63,7 +63,7 @@ final class FormApi {
     if (operation.command()) {
       request.requireUnconditional();
     }
-    return (operation instanceof KvRequest.Get get
+    return (operation instanceof KvRequest.Read get
             ? calls.read(request, get)
             : calls.execute(request, operation))
         .thenApply(this::response);
@@ -118,17 +118,17 @@ final class FormApi {
     }
     requireText(key, "key");
     if (get) {
-      return new KvRequest.Get(key, KvRequest.Get.INLINE_BYTES, Consistency.LINEARIZABLE);
+      return KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE);
     }
     if (delete) {
-      return new KvRequest.Delete(key, Precondition.NONE);
+      return Writes.delete(key, Conditions.NONE, false);
     }
     if (secondBar == request.length) {
       throw HttpProblem.badRequest("SET needs a value: SET|key|value");
     }
     byte[] value = Arrays.copyOfRange(request, secondBar + 1, request.length);
     requireText(value, "value");
-    return new KvRequest.Put(key, value, Precondition.NONE, 0);
+    return Writes.put(key, value, Conditions.NONE, 0);
   }
 
   private static void requireText(byte[] bytes, String what) {

@@ -12,8 +12,8 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Get;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.Conditions;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
@@ -54,7 +54,7 @@ final class KvApi {
           "a value can only be replaced as a whole, without Content-Range");
     }
     long ttlMillis = ttlMillis(QueryString.parse(request.query(), Set.of("ttl")), "ttl");
-    return writeIf(request, true, when -> new KvRequest.Put(key, request.body(), when, ttlMillis));
+    return writeIf(request, true, when -> Writes.put(key, request.body(), when, ttlMillis));
   }
 
   /** Handles a POST without a body: add or touch. */
@@ -77,7 +77,7 @@ final class KvApi {
     long delta = number(query, "add", 0);
     long min = number(query, "min", Long.MIN_VALUE);
     long max = number(query, "max", Long.MAX_VALUE);
-    return write(request, new KvRequest.Add(key, delta, min, max, ttlMillis(query, "ttl")));
+    return write(request, Writes.add(key, delta, min, max, ttlMillis(query, "ttl")));
   }
 
   /** Gives a key a new time to live. */
@@ -85,14 +85,13 @@ final class KvApi {
     QueryString query = QueryString.parse(request.query(), Set.of("touch", "include"));
     long ttl = ttlMillis(query, "touch");
     byte[] key = key(request);
-    return writeIf(
-        request, false, when -> new KvRequest.Touch(key, when, ttl, returnsValue(query)));
+    return writeIf(request, false, when -> Writes.touch(key, when, ttl, returnsValue(query)));
   }
 
   private CompletableFuture<WebResponse> delete(WebRequest request) {
     byte[] key = key(request);
     QueryString query = QueryString.parse(request.query(), Set.of("include"));
-    return writeIf(request, false, when -> new KvRequest.Delete(key, when, returnsValue(query)));
+    return writeIf(request, false, when -> Writes.delete(key, when, returnsValue(query)));
   }
 
   /**
@@ -101,35 +100,37 @@ final class KvApi {
    * @param creates whether the command may create its key
    */
   private CompletableFuture<WebResponse> writeIf(
-      WebRequest request, boolean creates, Function<Precondition, KvRequest> command) {
+      WebRequest request, boolean creates, Function<Condition, KvRequest.Write> command) {
     Preconditions conditions = Preconditions.of(request);
-    Precondition exact = conditions.exact(creates);
+    Condition exact = conditions.exact(creates);
     if (exact != null) {
       return write(request, command.apply(exact));
     }
     return new ConditionalWrite(calls, request, conditions, command, System::nanoTime)
         .execute()
-        .thenApply(answer -> written(command.apply(Precondition.NONE), answer));
+        .thenApply(answer -> written(command.apply(Conditions.NONE), answer));
   }
 
-  private CompletableFuture<WebResponse> write(WebRequest request, KvRequest operation) {
+  private CompletableFuture<WebResponse> write(WebRequest request, KvRequest.Write operation) {
     return calls.execute(request, operation).thenApply(answer -> written(operation, answer));
   }
 
   /** The body is a counter's sum, or the value if it was asked for. */
-  private WebResponse written(KvRequest operation, KvAnswer answer) {
+  private WebResponse written(KvRequest.Write operation, KvAnswer answer) {
     int status = KvCalls.status(operation, answer);
     if (answer.outcome() != OutcomeCode.APPLIED || status == 404) {
       throw calls.problem(answer);
     }
     WebResponse response = new WebResponse(status).meta(calls.meta(answer));
-    if (!(operation instanceof KvRequest.Delete)) {
+    if (!operation.message().hasDelete()) {
       response.header("ETag", Preconditions.etag(KvCalls.revision(answer)));
     }
     return switch (answer) {
+      case KvAnswer.Written added when operation.message().hasAdd() ->
+          response.body(
+              "text/plain",
+              StandardCharsets.US_ASCII.encode(Long.toString(added.result().getNumber())));
       case KvAnswer.Written _ -> response;
-      case KvAnswer.Added added ->
-          response.body("text/plain", StandardCharsets.US_ASCII.encode(Long.toString(added.sum())));
       case KvAnswer.Returned old ->
           value(response).body(OCTETS, old.value().asReadOnlyByteBuffer());
       default -> throw calls.unexpected(answer);
@@ -169,8 +170,8 @@ final class KvApi {
             .orElse(Consistency.LINEARIZABLE);
     Preconditions conditions = Preconditions.ofRead(request);
     return (head
-            ? calls.execute(request, new KvRequest.Get(key, 0, consistency))
-            : calls.read(request, new KvRequest.Get(key, Get.INLINE_BYTES, consistency)))
+            ? calls.execute(request, KvRequest.Read.ofValue(key, 0, consistency))
+            : calls.read(request, KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency)))
         .thenApply(answer -> {
           if (answer instanceof KvAnswer.Found found) {
             return response(found, head, conditions);

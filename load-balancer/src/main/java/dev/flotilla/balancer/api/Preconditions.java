@@ -2,7 +2,8 @@ package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.Conditions;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -103,21 +104,21 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
    *
    * @param creates whether the command may create its key
    */
-  @Nullable Precondition exact(boolean creates) {
+  @Nullable Condition exact(boolean creates) {
     if (ifMatch == null) {
       if (ifNoneMatch == null) {
-        return Precondition.NONE;
+        return Conditions.NONE;
       }
-      return ifNoneMatch.any && creates ? Precondition.ABSENT : null;
+      return ifNoneMatch.any && creates ? Conditions.ABSENT : null;
     }
     if (ifNoneMatch != null) {
       return null;
     }
     if (ifMatch.any) {
-      return Precondition.PRESENT;
+      return Conditions.PRESENT;
     }
     return ifMatch.revisions.size() == 1 && !ifMatch.revisions.contains(0L)
-        ? new Precondition.RevisionIs(ifMatch.revisions.iterator().next())
+        ? Conditions.revisionIs(ifMatch.revisions.iterator().next())
         : null;
   }
 

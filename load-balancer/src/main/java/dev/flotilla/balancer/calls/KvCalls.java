@@ -66,7 +66,7 @@ public final class KvCalls {
   }
 
   /** Reads a value of any size, otherwise like {@link #execute(WebRequest, KvRequest)}. */
-  public CompletableFuture<KvAnswer> read(WebRequest request, KvRequest.Get get) {
+  public CompletableFuture<KvAnswer> read(WebRequest request, KvRequest.Read get) {
     return request.permit().read(get, CallHeaders.parse(request)).thenApply(this::successful);
   }
 
@@ -142,7 +142,6 @@ public final class KvCalls {
   public static long revision(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written written -> written.revision();
-      case KvAnswer.Added added -> added.revision();
       case KvAnswer.Returned returned -> returned.revision();
       case KvAnswer.OutOfBounds refused -> refused.revision();
       case KvAnswer.ConditionFailed failed -> failed.revision();
@@ -154,13 +153,16 @@ public final class KvCalls {
   /** The status of an operation that was applied, alone or in a batch. */
   public static int status(KvRequest operation, KvAnswer answer) {
     return switch (answer) {
-      case KvAnswer.Written put when operation instanceof KvRequest.Put ->
-          put.existed() ? 200 : 201;
+      case KvAnswer.Written written when creates(operation) -> written.existed() ? 200 : 201;
       case KvAnswer.Written written -> written.existed() ? 204 : 404;
-      case KvAnswer.Added added -> added.existed() ? 200 : 201;
       case KvAnswer.Absent _ -> 404;
       default -> 200;
     };
+  }
+
+  /** Whether the operation may create its key. */
+  public static boolean creates(KvRequest operation) {
+    return operation instanceof KvRequest.Write write && write.operation().createsKey();
   }
 
   private static int status(FailureCode code) {
@@ -198,8 +200,7 @@ public final class KvCalls {
               "the counter is " + refused.value() + "; the sum would be outside its bounds");
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
-      case KvAnswer.Added _, KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ ->
-          unexpected(answer);
+      case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ -> unexpected(answer);
     };
   }
 

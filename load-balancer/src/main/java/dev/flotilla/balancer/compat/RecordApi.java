@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.compat;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -12,7 +14,8 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.Conditions;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
@@ -118,7 +121,7 @@ public final class RecordApi {
   }
 
   private boolean exists(Permit permit, long id) {
-    KvRequest read = new KvRequest.Get(key(id), 0, Consistency.LINEARIZABLE);
+    KvRequest read = KvRequest.Read.ofValue(key(id), 0, Consistency.LINEARIZABLE);
     return calls.execute(permit, read, CallOptions.DEFAULT) instanceof KvAnswer.Found;
   }
 
@@ -133,16 +136,20 @@ public final class RecordApi {
 
   private long nextNumber(Permit permit) {
     KvAnswer answer = add(permit, 1, 1, Long.MAX_VALUE);
-    if (answer instanceof KvAnswer.Added added) {
-      return added.sum();
+    if (answer instanceof KvAnswer.Written added) {
+      return added.result().getNumber();
     }
     throw calls.problem(answer);
   }
 
   private KvAnswer put(Permit permit, long id, byte[] record) {
+    Command.Builder put = Command.newBuilder();
+    put.getPutBuilder()
+        .setKey(ByteString.copyFrom(key(id)))
+        .setValue(UnsafeByteOperations.unsafeWrap(record))
+        .setCondition(Conditions.ABSENT);
     try {
-      return calls.execute(
-          permit, new KvRequest.Put(key(id), record, Precondition.ABSENT, 0), CallOptions.DEFAULT);
+      return calls.execute(permit, new KvRequest.Write(put), CallOptions.DEFAULT);
     } catch (HttpProblem e) {
       if (e.outcome() == OutcomeCode.NOT_APPLIED) {
         releaseNumber(permit, id);
@@ -161,7 +168,9 @@ public final class RecordApi {
   }
 
   private KvAnswer add(Permit permit, long delta, long min, long max) {
-    return calls.execute(permit, new KvRequest.Add(LAST, delta, min, max, 0), CallOptions.DEFAULT);
+    Command.Builder add = Command.newBuilder();
+    add.getAddBuilder().setKey(ByteString.copyFrom(LAST)).setDelta(delta).setMin(min).setMax(max);
+    return calls.execute(permit, new KvRequest.Write(add), CallOptions.DEFAULT);
   }
 
   private static byte[] key(long id) {

@@ -95,19 +95,21 @@ record ExchangeCalls(
   private CompletableFuture<Answer.Builder> execute(
       KvRequest request, Permit permit, CallOptions options) {
     return switch (request) {
-      case KvRequest.Get get -> answer(permit.read(get, options));
+      case KvRequest.Read get -> answer(permit.read(get, options));
       case KvRequest.Scan scan ->
           withPage(
               permit,
               CallDeadline.startNow(options),
               left -> answer(permit.list(lists, scan, left)));
-      case KvRequest.Put put
-          when put.restoredRevision() > MAX_RESTORED_REVISION
+      case KvRequest.Write write
+          when write.message().getPut().getRestoredRevision() > MAX_RESTORED_REVISION
               && !permit.permissions().mayWrite(KeyInterval.ALL) ->
           refuse(
               FailureCode.FORBIDDEN,
               "permission denied: a revision above 2^52 needs the right to write all keys");
-      default -> answer(permit.execute(request, options));
+      case KvRequest.Write write ->
+          permit.execute(write, options).thenApply(answer -> AnswerFormat.ofWrite(write, answer));
+      case KvRequest.Probe _ -> throw new IllegalArgumentException("an exchange has no probe");
     };
   }
 

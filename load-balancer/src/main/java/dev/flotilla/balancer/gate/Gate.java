@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Admission control: checks permissions, sizes and quotas of all requests. Thread-safe. */
 public final class Gate {
   /** Requests and values up to this size are limited by their number only. */
-  public static final int SMALL_BYTES = KvRequest.Get.INLINE_BYTES;
+  public static final int SMALL_BYTES = KvRequest.INLINE_BYTES;
 
   /** The minimum memory quota per caller. It fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 16 << 20;
@@ -155,11 +155,12 @@ public final class Gate {
   /** Validates key and value sizes. Returns the refusal, or null if the request is valid. */
   public KvAnswer.@Nullable Failed check(KvRequest request) {
     return switch (request) {
-      case KvRequest.Put put -> {
-        KvAnswer.Failed failed = checkKey(put.key());
-        yield failed != null ? failed : checkSize("value", put.value(), limits.maxValueBytes());
+      case KvRequest.OnKey one -> {
+        KvAnswer.Failed failed = checkKey(one.key().size());
+        yield failed != null
+            ? failed
+            : checkSize("value", one.valueBytes(), limits.maxValueBytes());
       }
-      case KvRequest.OnKey one -> checkKey(one.key());
       case KvRequest.Scan scan ->
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
@@ -168,18 +169,17 @@ public final class Gate {
     };
   }
 
-  private KvAnswer.@Nullable Failed checkKey(byte[] key) {
-    return key.length == 0
+  private KvAnswer.@Nullable Failed checkKey(int bytes) {
+    return bytes == 0
         ? refused(FailureCode.BAD_REQUEST, "the key is empty")
-        : checkSize("key", key, limits.maxKeyBytes());
+        : checkSize("key", bytes, limits.maxKeyBytes());
   }
 
-  private static KvAnswer.@Nullable Failed checkSize(String what, byte[] bytes, int max) {
-    return bytes.length <= max
+  private static KvAnswer.@Nullable Failed checkSize(String what, int bytes, int max) {
+    return bytes <= max
         ? null
         : refused(
-            FailureCode.TOO_LARGE,
-            "the " + what + " has " + bytes.length + " bytes, more than " + max);
+            FailureCode.TOO_LARGE, "the " + what + " has " + bytes + " bytes, more than " + max);
   }
 
   static KvAnswer.Failed refused(FailureCode code, String message) {

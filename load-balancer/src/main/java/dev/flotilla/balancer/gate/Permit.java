@@ -163,7 +163,7 @@ public final class Permit implements AutoCloseable {
   }
 
   /** Reads a value of any size. Waits for memory if the value is large. */
-  public CompletableFuture<KvAnswer> read(KvRequest.Get get, CallOptions options) {
+  public CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options) {
     KvAnswer.Failed refused = decide(get);
     return refused == null
         ? gate.values.read(get, options, this::reserve)
@@ -176,7 +176,7 @@ public final class Permit implements AutoCloseable {
    * @param seen the answer that lacks the value
    */
   public CompletableFuture<KvAnswer> readLarge(
-      KvRequest.Get get, KvAnswer.Found seen, CallOptions options) {
+      KvRequest.Read get, KvAnswer.Found seen, CallOptions options) {
     return gate.values.readLarge(get, seen, options, this::reserve);
   }
 

@@ -1,12 +1,10 @@
 package dev.flotilla.balancer.gate;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compare;
@@ -16,6 +14,7 @@ import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.proto.operation.KeyUse;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,16 +27,13 @@ import java.util.Locale;
  *
  * @param name as in {@code put}, {@code txn} or {@code grant_lease}
  */
-record RequiredAccess(String name, Level level, List<Use> uses) {
+record RequiredAccess(String name, Level level, List<KeyUse> uses) {
   private static final int MAX_NAMED_BYTES = 100;
 
-  /** Keys that an operation reads, writes or both. */
-  record Use(KeyInterval keys, boolean reads, boolean writes) {}
-
   boolean isPermitted(Permissions granted) {
-    for (Use use : uses) {
-      if ((use.reads && !granted.mayRead(use.keys))
-          || (use.writes && !granted.mayWrite(use.keys))) {
+    for (KeyUse use : uses) {
+      if ((use.reads() && !granted.mayRead(use.keys()))
+          || (use.writes() && !granted.mayWrite(use.keys()))) {
         return false;
       }
     }
@@ -48,11 +44,11 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
   String denial(Permissions granted, Caller caller) {
     Principal principal = caller.principal();
     String who = principal == null ? "the caller" : principal.user();
-    for (Use use : uses) {
-      boolean unwritable = use.writes && !granted.mayWrite(use.keys);
-      if (unwritable || (use.reads && !granted.mayRead(use.keys))) {
+    for (KeyUse use : uses) {
+      boolean unwritable = use.writes() && !granted.mayWrite(use.keys());
+      if (unwritable || (use.reads() && !granted.mayRead(use.keys()))) {
         return "permission denied: %s outside the prefixes that %s may %s"
-            .formatted(subject(use.keys), who, unwritable ? "write" : "read");
+            .formatted(subject(use.keys()), who, unwritable ? "write" : "read");
       }
     }
     return "permission denied: this needs the level " + name(level);
@@ -74,7 +70,7 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
 
   /** The start key of each comparison and operation. */
   List<ByteString> keys() {
-    return uses.stream().map(use -> use.keys.start()).toList();
+    return uses.stream().map(use -> use.keys().start()).toList();
   }
 
   static RequiredAccess watch(KeyInterval keys) {
@@ -86,44 +82,23 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
   }
 
   static RequiredAccess delete(KeyInterval keys, boolean reads) {
-    return new RequiredAccess("delete_prefix", Level.USER, List.of(new Use(keys, reads, true)));
+    return new RequiredAccess("delete_prefix", Level.USER, List.of(new KeyUse(keys, reads, true)));
   }
 
   static RequiredAccess of(KvRequest request) {
-    List<Use> uses =
-        switch (request) {
-          case KvRequest.Get get -> read(key(get.key()));
-          case KvRequest.Put put -> write(put.key(), put.precondition(), false);
-          case KvRequest.Delete delete ->
-              write(delete.key(), delete.precondition(), delete.returnValue());
-          case KvRequest.Touch touch ->
-              write(touch.key(), touch.precondition(), touch.returnValue());
-          case KvRequest.Add add -> write(add.key(), Precondition.NONE, true);
-          case KvRequest.Scan scan -> read(scan.range());
-          case KvRequest.Probe _ -> List.of();
-        };
     Level level = request instanceof KvRequest.Probe ? Level.OBSERVE : Level.USER;
-    return new RequiredAccess(request.op().text(), level, uses);
+    return new RequiredAccess(request.op().text(), level, request.uses());
   }
 
-  private static List<Use> read(KeyInterval keys) {
-    return List.of(new Use(keys, true, false));
-  }
-
-  private static List<Use> write(byte[] key, Precondition condition, boolean returnsState) {
-    boolean reads = returnsState || !(condition instanceof Precondition.None);
-    return List.of(new Use(key(key), reads, true));
-  }
-
-  private static KeyInterval key(byte[] key) {
-    return KeyInterval.ofKey(UnsafeByteOperations.unsafeWrap(key));
+  private static List<KeyUse> read(KeyInterval keys) {
+    return List.of(new KeyUse(keys, true, false));
   }
 
   /**
    * @throws IllegalArgumentException for a request that no protocol lets a client make
    */
   static RequiredAccess of(MvccRequest request) {
-    List<Use> uses = new ArrayList<>();
+    List<KeyUse> uses = new ArrayList<>();
     return switch (request) {
       case MvccRequest.Execute(_, Command command) -> {
         add(command.getTxn(), uses);
@@ -163,9 +138,9 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
   }
 
   /** Adds both branches, so that a refusal does not reveal the result of the comparison. */
-  private static void add(TxnRequest txn, List<Use> uses) {
+  private static void add(TxnRequest txn, List<KeyUse> uses) {
     for (Compare compare : txn.getCompareList()) {
-      uses.add(new Use(KeyInterval.of(compare.getKey(), compare.getRangeEnd()), true, false));
+      uses.add(new KeyUse(KeyInterval.of(compare.getKey(), compare.getRangeEnd()), true, false));
     }
     for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
       for (RequestOp operation : branch) {
@@ -180,16 +155,17 @@ record RequiredAccess(String name, Level level, List<Use> uses) {
     }
   }
 
-  private static Use use(RangeRequest range) {
-    return new Use(KeyInterval.of(range.getKey(), range.getRangeEnd()), true, false);
+  private static KeyUse use(RangeRequest range) {
+    return new KeyUse(KeyInterval.of(range.getKey(), range.getRangeEnd()), true, false);
   }
 
-  private static Use use(PutRequest put) {
+  private static KeyUse use(PutRequest put) {
     boolean reads = put.getPrevKv() || put.getIgnoreValue() || put.getIgnoreLease();
-    return new Use(KeyInterval.ofKey(put.getKey()), reads, true);
+    return new KeyUse(KeyInterval.ofKey(put.getKey()), reads, true);
   }
 
-  private static Use use(DeleteRangeRequest delete) {
-    return new Use(KeyInterval.of(delete.getKey(), delete.getRangeEnd()), delete.getPrevKv(), true);
+  private static KeyUse use(DeleteRangeRequest delete) {
+    return new KeyUse(
+        KeyInterval.of(delete.getKey(), delete.getRangeEnd()), delete.getPrevKv(), true);
   }
 }

@@ -55,7 +55,8 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
         reads.put(group, service.execute(new KvRequest.Probe(group.id()), READINESS));
       } else if (slots.slotCount(group.id()) > 0) {
         KvRequest get =
-            new KvRequest.Get(aKeyOf(group.id(), slots), 0, KvRequest.Consistency.LINEARIZABLE);
+            KvRequest.Read.ofValue(
+                aKeyOf(group.id(), slots), 0, KvRequest.Consistency.LINEARIZABLE);
         reads.put(group, service.execute(get, READINESS));
       }
     }

@@ -53,7 +53,7 @@ public final class RingController {
   ObjectNode locate(WebRequest request) {
     QueryString query = QueryString.parse(request.query(), Set.of("key"));
     byte[] key = query.bytes("key");
-    calls.check(new KvRequest.Get(key, 0, KvRequest.Consistency.STALE));
+    calls.check(KvRequest.Read.ofValue(key, 0, KvRequest.Consistency.STALE));
     int slot = Slots.of(key);
     int owner = service.slots().groupOf(slot);
     ObjectNode json =

@@ -10,12 +10,18 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.Op;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.proto.kv.v1.Add;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,6 +30,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The database in a map: right answers at once, or the failure a test asks for. */
@@ -40,7 +47,7 @@ final class FakeKv implements KvService {
   private boolean hasEtcd;
   private long revision;
   private @Nullable FailureCode failure;
-  private Class<? extends KvRequest> failing = KvRequest.class;
+  private Predicate<KvRequest> failing = _ -> true;
   private OutcomeCode failureOutcome = OutcomeCode.NOT_APPLIED;
   private @Nullable CompletableFuture<KvAnswer> held;
   CallOptions lastOptions = CallOptions.DEFAULT;
@@ -61,13 +68,16 @@ final class FakeKv implements KvService {
 
   /** From now on everything fails so. */
   synchronized void failWith(FailureCode code, OutcomeCode outcome) {
-    failWith(KvRequest.class, code, outcome);
+    failWhere(_ -> true, code, outcome);
   }
 
   /** From now on requests of this kind fail so. */
-  synchronized void failWith(
-      Class<? extends KvRequest> kind, FailureCode code, OutcomeCode outcome) {
-    failing = kind;
+  synchronized void failWith(CommandOperation kind, FailureCode code, OutcomeCode outcome) {
+    failWhere(request -> request.op() == Op.of(kind), code, outcome);
+  }
+
+  private void failWhere(Predicate<KvRequest> which, FailureCode code, OutcomeCode outcome) {
+    failing = which;
     failure = code;
     failureOutcome = outcome;
   }
@@ -119,11 +129,11 @@ final class FakeKv implements KvService {
     if (held != null) {
       return held;
     }
-    if (failure != null && failing.isInstance(request)) {
+    if (failure != null && failing.test(request)) {
       return CompletableFuture.completedFuture(
           new KvAnswer.Failed(2, TERM, failure, failureOutcome, "it was asked to fail"));
     }
-    if (request instanceof KvRequest.Get get && leaderless.contains(group(get.key()))) {
+    if (request instanceof KvRequest.Read get && leaderless.contains(group(get.key()))) {
       return CompletableFuture.completedFuture(
           new KvAnswer.Failed(
               group(get.key()),
@@ -137,44 +147,9 @@ final class FakeKv implements KvService {
 
   private KvAnswer answer(KvRequest request) {
     return switch (request) {
-      case KvRequest.Put put -> {
-        ByteString key = ByteString.copyFrom(put.key());
-        Entry before = entries.get(key);
-        if (!holds(put.precondition(), before)) {
-          yield new KvAnswer.ConditionFailed(group(put.key()), TERM, revisionOf(before));
-        }
-        entries.put(key, new Entry(ByteString.copyFrom(put.value()), ++revision, put.ttlMillis()));
-        yield new KvAnswer.Written(group(put.key()), TERM, revision, before != null);
-      }
-      case KvRequest.Delete delete -> {
-        ByteString key = ByteString.copyFrom(delete.key());
-        Entry before = entries.get(key);
-        if (!holds(delete.precondition(), before)) {
-          yield new KvAnswer.ConditionFailed(group(delete.key()), TERM, revisionOf(before));
-        }
-        entries.remove(key);
-        if (delete.returnValue() && before != null) {
-          revision++;
-          yield returned(delete.key(), before);
-        }
-        yield new KvAnswer.Written(
-            group(delete.key()), TERM, before == null ? 0 : ++revision, before != null);
-      }
-      case KvRequest.Add add -> {
-        ByteString key = ByteString.copyFrom(add.key());
-        Entry before = entries.get(key);
-        long value = before == null ? 0 : Long.parseLong(before.value().toStringUtf8());
-        long sum = value + add.delta();
-        if (sum < add.min() || sum > add.max()) {
-          yield new KvAnswer.OutOfBounds(group(add.key()), TERM, revisionOf(before), value);
-        }
-        ByteString text = ByteString.copyFromUtf8(Long.toString(sum));
-        long ttlMillis = before == null ? add.ttlMillis() : before.ttlMillis();
-        entries.put(key, new Entry(text, ++revision, ttlMillis));
-        yield new KvAnswer.Added(group(add.key()), TERM, revision, before != null, sum);
-      }
-      case KvRequest.Get get -> {
-        Entry entry = entries.get(ByteString.copyFrom(get.key()));
+      case KvRequest.Write write -> write(write);
+      case KvRequest.Read get -> {
+        Entry entry = entries.get(get.key());
         yield entry == null
             ? new KvAnswer.Absent(group(get.key()), TERM)
             : new KvAnswer.Found(
@@ -187,25 +162,68 @@ final class FakeKv implements KvService {
                 1_000);
       }
       case KvRequest.Scan scan -> scan(scan);
-      case KvRequest.Touch touch -> {
-        ByteString key = ByteString.copyFrom(touch.key());
-        Entry before = entries.get(key);
-        if (!holds(touch.precondition(), before)) {
-          yield new KvAnswer.ConditionFailed(group(touch.key()), TERM, revisionOf(before));
-        }
-        if (before == null) {
-          yield new KvAnswer.Written(group(touch.key()), TERM, 0, false);
-        }
-        entries.put(key, new Entry(before.value(), before.revision(), touch.ttlMillis()));
-        yield touch.returnValue()
-            ? returned(touch.key(), before)
-            : new KvAnswer.Written(group(touch.key()), TERM, before.revision(), true);
-      }
       case KvRequest.Probe probe -> new KvAnswer.Written(probe.group(), TERM, 0, false);
     };
   }
 
-  private KvAnswer returned(byte[] key, Entry entry) {
+  private KvAnswer write(KvRequest.Write write) {
+    ByteString key = write.key();
+    return switch (write.operation()) {
+      case PUT -> {
+        Put put = write.message().getPut();
+        Entry before = entries.get(key);
+        if (!holds(put.getCondition(), before)) {
+          yield new KvAnswer.ConditionFailed(group(key), TERM, revisionOf(before));
+        }
+        entries.put(key, new Entry(put.getValue(), ++revision, put.getTtlMillis()));
+        yield new KvAnswer.Written(group(key), TERM, revision, before != null);
+      }
+      case DELETE -> {
+        Delete delete = write.message().getDelete();
+        Entry before = entries.get(key);
+        if (!holds(delete.getCondition(), before)) {
+          yield new KvAnswer.ConditionFailed(group(key), TERM, revisionOf(before));
+        }
+        entries.remove(key);
+        if (delete.getReturnValue() && before != null) {
+          revision++;
+          yield returned(key, before);
+        }
+        yield new KvAnswer.Written(
+            group(key), TERM, before == null ? 0 : ++revision, before != null);
+      }
+      case ADD -> {
+        Add add = write.message().getAdd();
+        Entry before = entries.get(key);
+        long value = before == null ? 0 : Long.parseLong(before.value().toStringUtf8());
+        long sum = value + add.getDelta();
+        if (sum < add.getMin() || sum > add.getMax()) {
+          yield new KvAnswer.OutOfBounds(group(key), TERM, revisionOf(before), value);
+        }
+        ByteString text = ByteString.copyFromUtf8(Long.toString(sum));
+        long ttlMillis = before == null ? add.getTtlMillis() : before.ttlMillis();
+        entries.put(key, new Entry(text, ++revision, ttlMillis));
+        yield new KvAnswer.Written(group(key), TERM, revision, before != null, sum);
+      }
+      case TOUCH -> {
+        Touch touch = write.message().getTouch();
+        Entry before = entries.get(key);
+        if (!holds(touch.getCondition(), before)) {
+          yield new KvAnswer.ConditionFailed(group(key), TERM, revisionOf(before));
+        }
+        if (before == null) {
+          yield new KvAnswer.Written(group(key), TERM, 0, false);
+        }
+        entries.put(key, new Entry(before.value(), before.revision(), touch.getTtlMillis()));
+        yield touch.getReturnValue()
+            ? returned(key, before)
+            : new KvAnswer.Written(group(key), TERM, before.revision(), true);
+      }
+      default -> throw new AssertionError(write);
+    };
+  }
+
+  private KvAnswer returned(ByteString key, Entry entry) {
     return new KvAnswer.Returned(group(key), TERM, entry.revision(), entry.value());
   }
 
@@ -215,7 +233,7 @@ final class FakeKv implements KvService {
     int most = scan.limit() > 1 ? scan.limit() - 1 : 1;
     for (Map.Entry<ByteString, Entry> stored : entries.entrySet()) {
       ByteString key = stored.getKey();
-      if (scan.range().contains(key) && group(key.toByteArray()) == scan.group()) {
+      if (scan.range().contains(key) && group(key) == scan.group()) {
         if (keys.size() == most) {
           return new KvAnswer.Keys(scan.group(), TERM, keys, key);
         }
@@ -236,16 +254,16 @@ final class FakeKv implements KvService {
     return entry == null ? 0 : entry.revision();
   }
 
-  private static boolean holds(Precondition precondition, @Nullable Entry entry) {
-    return switch (precondition) {
-      case Precondition.None none -> true;
-      case Precondition.Absent absent -> entry == null;
-      case Precondition.Present present -> entry != null;
-      case Precondition.RevisionIs is -> entry != null && entry.revision() == is.revision();
+  private static boolean holds(Condition condition, @Nullable Entry entry) {
+    return switch (condition.getTestCase()) {
+      case TEST_NOT_SET -> true;
+      case ABSENT -> entry == null;
+      case PRESENT -> entry != null;
+      case REVISION_IS -> entry != null && entry.revision() == condition.getRevisionIs();
     };
   }
 
-  private int group(byte[] key) {
+  private int group(ByteString key) {
     return slots.groupOf(Slots.of(key));
   }
 

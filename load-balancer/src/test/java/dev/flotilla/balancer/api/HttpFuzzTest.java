@@ -126,7 +126,7 @@ final class HttpFuzzTest {
     assertThat(status.find()).as("an answer: %s", answer).isTrue();
     int code = Integer.parseInt(status.group(1));
     assertThat(code).as(answer).isLessThan(500);
-    boolean executed = KV.seen.stream().anyMatch(HttpFuzzTest::writes);
+    boolean executed = KV.seen.stream().anyMatch(KvRequest.Write.class::isInstance);
     if (code == 400 || code > 412) {
       assertThat(executed).as("a refused request was executed: %s", answer).isFalse();
     }
@@ -174,12 +174,6 @@ final class HttpFuzzTest {
         answers.remove().run();
       }
     }
-  }
-
-  private static boolean writes(KvRequest request) {
-    return request instanceof KvRequest.Put
-        || request instanceof KvRequest.Delete
-        || request instanceof KvRequest.Add;
   }
 
   /** An input is a request without its Content-Length, and with plain line ends. */

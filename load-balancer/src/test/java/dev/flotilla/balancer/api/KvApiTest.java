@@ -151,7 +151,9 @@ final class KvApiTest {
     byte[] raw = encoded.getBytes(StandardCharsets.US_ASCII);
     byte[] key = PercentCoding.decode(raw, 0, raw.length, false);
     assertThat(KV.seen.getLast())
-        .isInstanceOfSatisfying(KvRequest.Put.class, put -> assertThat(put.key()).isEqualTo(key));
+        .isInstanceOfSatisfying(
+            KvRequest.Write.class,
+            put -> assertThat(put.message().getPut().getKey().toByteArray()).isEqualTo(key));
     assertThat(API.call("GET", "/v1/kv/" + encoded, "").body()).isEqualTo(encoded);
     assertThat(API.call("DELETE", "/v1/kv/" + encoded, "").statusCode()).isEqualTo(204);
   }
@@ -165,7 +167,8 @@ final class KvApiTest {
     assertThat(answer).startsWith("HTTP/1.1 404").contains("the key is absent");
     assertThat(KV.seen.getLast())
         .isInstanceOfSatisfying(
-            KvRequest.Get.class, get -> assertThat(get.key()).asString().isEqualTo(key));
+            KvRequest.Read.class,
+            get -> assertThat(get.key().toByteArray()).asString().isEqualTo(key));
   }
 
   @Test
@@ -178,7 +181,7 @@ final class KvApiTest {
     assertThat(header(head, "X-Flotilla-Expires-In")).isEqualTo("30000ms");
     assertThat(KV.seen.getLast())
         .isInstanceOfSatisfying(
-            KvRequest.Get.class, get -> assertThat(get.maxValueBytes()).isZero());
+            KvRequest.Read.class, get -> assertThat(get.maxValueBytes()).isZero());
     assertThat(API.call("HEAD", "/v1/kv/absent", "").statusCode()).isEqualTo(404);
   }
 
@@ -265,7 +268,11 @@ final class KvApiTest {
       long expected = millis[i];
       assertThat(KV.seen.getLast())
           .isInstanceOfSatisfying(
-              KvRequest.Put.class, put -> assertThat(put.ttlMillis()).isEqualTo(expected));
+              KvRequest.Write.class,
+              put -> {
+                assertThat(put.message().hasPut()).isTrue();
+                assertThat(put.message().getPut().getTtlMillis()).isEqualTo(expected);
+              });
     }
     for (String wrong : List.of("30", "s", "-1s", "0s", "1.5s", "30S", "99999999999999999s", "")) {
       assertBad(API.call("PUT", "/v1/kv/k?ttl=" + wrong, "v"));
@@ -470,7 +477,7 @@ final class KvApiTest {
   private static void assertConsistency(Consistency wanted) {
     assertThat(KV.seen.getLast())
         .isInstanceOfSatisfying(
-            KvRequest.Get.class, get -> assertThat(get.consistency()).isEqualTo(wanted));
+            KvRequest.Read.class, get -> assertThat(get.consistency()).isEqualTo(wanted));
   }
 
   private static void assertBad(HttpResponse<String> response) {

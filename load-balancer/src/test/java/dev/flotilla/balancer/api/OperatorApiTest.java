@@ -6,6 +6,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.Slots;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -138,7 +139,7 @@ final class OperatorApiTest {
     FakeKv kv = new FakeKv(3);
     try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
       append(api, "a");
-      kv.failWith(KvRequest.Put.class, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
+      kv.failWith(CommandOperation.PUT, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
       assertThat(append(api, "b").statusCode()).isEqualTo(503);
       kv.answerAgain();
       assertThat(append(api, "c").body()).contains("\"entryId\":2,");
@@ -150,7 +151,7 @@ final class OperatorApiTest {
     FakeKv kv = new FakeKv(3);
     try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
       append(api, "a");
-      kv.failWith(KvRequest.Put.class, FailureCode.TIMEOUT, OutcomeCode.UNKNOWN);
+      kv.failWith(CommandOperation.PUT, FailureCode.TIMEOUT, OutcomeCode.UNKNOWN);
       HttpResponse<String> lost = append(api, "b");
       assertThat(lost.statusCode()).isEqualTo(504);
       assertThat(lost.body()).contains("\"outcome\":\"unknown\"");

@@ -7,7 +7,9 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
+import dev.flotilla.client.routing.Op;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.Conditions;
 import java.net.http.HttpResponse;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -30,7 +32,7 @@ final class PrefixDeleteApiTest {
   }
 
   private static void put(String key) {
-    KvRequest put = new KvRequest.Put(key.getBytes(UTF_8), new byte[1], Precondition.NONE, 0);
+    KvRequest put = Writes.put(key.getBytes(UTF_8), new byte[1], Conditions.NONE, 0);
     KV.execute(put, CallOptions.DEFAULT).join();
   }
 
@@ -71,12 +73,12 @@ final class PrefixDeleteApiTest {
     assertThat(delete("?prefix=a", "If-Match", "\"1\"").statusCode()).isEqualTo(400);
     assertThat(delete("?prefix=a", "X-Client-Id", "c", "X-Request-Seq", "1").statusCode())
         .isEqualTo(400);
-    assertThat(KV.seen).noneMatch(KvRequest.Delete.class::isInstance);
+    assertThat(KV.seen).noneMatch(request -> request.op() == Op.of(CommandOperation.DELETE));
   }
 
   @Test
   void aFailureBeforeTheFirstDeleteHasNoEffect() {
-    KV.failWith(KvRequest.Delete.class, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
+    KV.failWith(CommandOperation.DELETE, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
     HttpResponse<String> failed = delete("?prefix=a/");
     assertThat(failed.statusCode()).isEqualTo(503);
     assertThat(failed.body()).contains("not_applied");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.operation.CommandOperation;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,7 +85,7 @@ final class StatusApiTest {
           .contains("\"groups\":[{\"id\":1,\"name\":\"g1\"}]");
       assertThat(api.call("GET", "/readyz", "").body())
           .contains("{\"group\":\"etcd\",\"ready\":true}");
-      kv.failWith(KvRequest.Probe.class, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
+      kv.failWith(CommandOperation.TICK, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
       assertThat(api.call("GET", "/readyz", "").body()).endsWith("\"lacking\":[\"etcd\"]}");
     }
   }

@@ -7,14 +7,15 @@ import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.balancer.api.Writes;
 import dev.flotilla.balancer.gate.AuditTrail.Operations;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccRequest;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compact;
+import dev.flotilla.proto.operation.Conditions;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -77,10 +78,7 @@ final class AuditTrailTest {
     byte[] key = "app/k".getBytes(StandardCharsets.US_ASCII);
     byte[] value = "secret".getBytes(StandardCharsets.US_ASCII);
     try (Permit permit = gate.enter(caller)) {
-      return permit
-          .execute(
-              new KvRequest.Put(key, value, KvRequest.Precondition.NONE, 0), CallOptions.DEFAULT)
-          .join();
+      return permit.execute(Writes.put(key, value, Conditions.NONE, 0), CallOptions.DEFAULT).join();
     }
   }
 

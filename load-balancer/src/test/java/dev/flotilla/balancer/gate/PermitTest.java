@@ -6,9 +6,11 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.api.Writes;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.operation.Conditions;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Objects;
@@ -88,8 +90,8 @@ final class PermitTest {
           }
         };
     Gate own = TestGates.open(numbersAsRevisions, TestGates.LIMITS, new SimpleMeterRegistry());
-    KvRequest good = new KvRequest.Delete(new byte[1], KvRequest.Precondition.NONE);
-    KvRequest bad = new KvRequest.Delete(new byte[0], KvRequest.Precondition.NONE);
+    KvRequest good = Writes.delete(new byte[1], Conditions.NONE, false);
+    KvRequest bad = Writes.delete(new byte[0], Conditions.NONE, false);
 
     List<CompletableFuture<KvAnswer>> answers =
         own.enter(own.connect("somebody"))

@@ -7,8 +7,10 @@ import dev.flotilla.balancer.view.Traffic.Rates;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest.Op;
+import dev.flotilla.client.routing.Op;
 import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.QueryOperation;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
@@ -30,14 +32,14 @@ final class TrafficMeterTest {
 
   @Test
   void ratesAreOfTheTimeSinceTheLastCall() {
-    answered(Op.PUT, 100, Duration.ofMillis(1));
+    answered(Op.of(CommandOperation.PUT), 100, Duration.ofMillis(1));
     nanos += Duration.ofSeconds(1).toNanos();
     assertThat(meter.get().byGroup()).containsEntry("g1", new Rates(0, 100, 0));
-    answered(Op.PUT, 20, Duration.ofMillis(1));
-    answered(Op.GET, 40, Duration.ofMillis(1));
+    answered(Op.of(CommandOperation.PUT), 20, Duration.ofMillis(1));
+    answered(Op.of(QueryOperation.GET), 40, Duration.ofMillis(1));
     metrics.retried(1, RetryReason.NODE_LOST);
     metrics.refused(
-        Op.PUT,
+        Op.of(CommandOperation.PUT),
         new KvAnswer.Failed(1, 3, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED, "no leader"));
     nanos += Duration.ofSeconds(2).toNanos();
     Traffic traffic = meter.get();
@@ -61,11 +63,11 @@ final class TrafficMeterTest {
 
   @Test
   void latenciesAreEstimatedFromTheBucketsThatPrometheusSees() {
-    answered(Op.PUT, 1_000, Duration.ofSeconds(3));
+    answered(Op.of(CommandOperation.PUT), 1_000, Duration.ofSeconds(3));
     assertThat(meter.get().latency()).isNotNull();
     assertThat(meter.get().latency()).isNull();
-    answered(Op.PUT, 90, Duration.ofNanos(1_500_000));
-    answered(Op.GET, 10, Duration.ofMillis(40));
+    answered(Op.of(CommandOperation.PUT), 90, Duration.ofNanos(1_500_000));
+    answered(Op.of(QueryOperation.GET), 10, Duration.ofMillis(40));
     Traffic.Latency latency = meter.get().latency();
     assertThat(latency).isNotNull();
     assertThat(latency.p50()).isBetween(1_000L, 2_000L);

@@ -4,6 +4,7 @@ import static dev.flotilla.balancer.watch.MovingCluster.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.api.Writes;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.KeyWatches;
@@ -121,14 +122,13 @@ final class MovingSlotsTest {
 
   private CompletableFuture<KvAnswer> increment(String key) {
     byte[] name = key.getBytes(StandardCharsets.UTF_8);
-    return cluster.router.execute(
-        new KvRequest.Add(name, 1, 0, Long.MAX_VALUE, 0), CallOptions.DEFAULT);
+    return cluster.router.execute(Writes.add(name, 1, 0, Long.MAX_VALUE, 0), CallOptions.DEFAULT);
   }
 
   private void incrementAndWait(String key) {
     CompletableFuture<KvAnswer> answer = increment(key);
     pass(100);
-    assertThat(answer.getNow(null)).isInstanceOf(KvAnswer.Added.class);
+    assertThat(answer.getNow(null)).isInstanceOf(KvAnswer.Written.class);
   }
 
   private CompletableFuture<KvAnswer> list() {
@@ -246,7 +246,7 @@ final class MovingSlotsTest {
 
     private void checkAnswers() {
       for (CompletableFuture<KvAnswer> write : writes) {
-        assertThat(write.getNow(null)).as("seed %d", seed).isInstanceOf(KvAnswer.Added.class);
+        assertThat(write.getNow(null)).as("seed %d", seed).isInstanceOf(KvAnswer.Written.class);
       }
       for (CompletableFuture<KvAnswer> page : pages) {
         assertThat(page.getNow(null))
@@ -297,7 +297,7 @@ final class MovingSlotsTest {
     steps.subList(1, steps.size()).forEach(Runnable::run);
     pass(500);
 
-    assertThat(((KvAnswer.Added) inTime.join()).sum()).isEqualTo(2);
+    assertThat(((KvAnswer.Written) inTime.join()).result().getNumber()).isEqualTo(2);
     assertThat(tooLate)
         .extracting(answer -> (KvAnswer.Failed) answer.join())
         .allMatch(failed -> failed.code() == KvAnswer.FailureCode.SLOT_MOVING)

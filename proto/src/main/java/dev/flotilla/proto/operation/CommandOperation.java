@@ -17,6 +17,11 @@ public enum CommandOperation implements Operation<Command> {
     }
 
     @Override
+    public boolean createsKey() {
+      return true;
+    }
+
+    @Override
     public Condition condition(Command command) {
       return command.getPut().getCondition();
     }
@@ -53,6 +58,11 @@ public enum CommandOperation implements Operation<Command> {
     @Override
     public ByteString key(Command command) {
       return command.getAdd().getKey();
+    }
+
+    @Override
+    public boolean createsKey() {
+      return true;
     }
 
     @Override
@@ -157,6 +167,11 @@ public enum CommandOperation implements Operation<Command> {
   /** What the key must be like for the write to take effect. Without a test, it always does. */
   public Condition condition(Command command) {
     return Condition.getDefaultInstance();
+  }
+
+  /** Whether it creates its key if that is absent. */
+  public boolean createsKey() {
+    return false;
   }
 
   /** Whether the command asks for the key's value in its result. */

@@ -18,6 +18,16 @@ public enum QueryOperation implements Operation<Query> {
     KeyInterval keys(Query query) {
       return KeyInterval.ofKey(key(query));
     }
+
+    @Override
+    public int maxValueBytes(Query query) {
+      return query.getGet().getMaxValueBytes();
+    }
+
+    @Override
+    public Query withMaxValueBytes(Query query, int bytes) {
+      return query.toBuilder().setGet(query.getGet().toBuilder().setMaxValueBytes(bytes)).build();
+    }
   },
 
   LIST("scan", Levels.V0_1, false) {
@@ -78,6 +88,16 @@ public enum QueryOperation implements Operation<Query> {
   @Override
   public final List<KeyUse> uses(Query query) {
     return List.of(new KeyUse(keys(query), true, false));
+  }
+
+  /** Of an operation on one key: the size of the largest value that its answer may have. */
+  public int maxValueBytes(Query query) {
+    return 0;
+  }
+
+  /** The same query with another {@link #maxValueBytes}, if it has such a limit. */
+  public Query withMaxValueBytes(Query query, int bytes) {
+    return query;
   }
 
   /** The keys that its answer may tell about: all, unless the operation names fewer. */

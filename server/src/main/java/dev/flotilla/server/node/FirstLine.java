@@ -24,7 +24,7 @@ final class FirstLine extends ByteToMessageDecoder {
   private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
 
   /** A longer line is not treated as HTTP and needs a memory reservation. */
-  private static final int SMALL_BYTES = KvRequest.Get.INLINE_BYTES;
+  private static final int SMALL_BYTES = KvRequest.INLINE_BYTES;
 
   /** Receives the detected protocol. */
   interface Listener {

@@ -38,21 +38,21 @@ final class Batches {
     List<KvRequest> batch = new ArrayList<>();
     for (int left = 1 + random.nextInt(MAX_COUNTERS); left > 0; left--) {
       byte[] key = Operations.bytes(KeyHistory.COUNTED_ONCE.toStringUtf8() + ++counters);
-      batch.add(new KvRequest.Add(key, 1, Long.MIN_VALUE, Long.MAX_VALUE, 0));
+      batch.add(Writes.add(key, 1, Long.MIN_VALUE));
     }
     int position = random.nextInt(batch.size() + 1);
     batch.add(position, request);
     List<CompletableFuture<KvAnswer>> answers = router.executeAll(batch, options);
     for (int i = 0; i < batch.size(); i++) {
-      if (i != position && batch.get(i) instanceof KvRequest.Add add) {
+      if (i != position && batch.get(i) instanceof KvRequest.Write add) {
         var _ = answers.get(i).thenAccept(answer -> world.check(() -> check(add, answer)));
       }
     }
     return answers.get(position);
   }
 
-  private void check(KvRequest.Add add, KvAnswer answer) {
-    ByteString key = ByteString.copyFrom(add.key());
+  private void check(KvRequest.Write add, KvAnswer answer) {
+    ByteString key = add.key();
     if (!answer.outcome().isUnknown()
         && keys.isCounted(key) != (answer.outcome() == KvAnswer.OutcomeCode.APPLIED)) {
       throw new Violation(

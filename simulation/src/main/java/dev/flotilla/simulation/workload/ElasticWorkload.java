@@ -3,8 +3,8 @@ package dev.flotilla.simulation.workload;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.check.MvccCommandChecker;
@@ -117,8 +117,8 @@ public final class ElasticWorkload extends Workload {
     int ttlMillis = saturatingWrites % 3 == 1 ? 0 : 1 + saturatingWrites % 100;
     KvRequest write =
         saturatingWrites % 3 == 0
-            ? new KvRequest.Delete(key, Precondition.NONE)
-            : new KvRequest.Put(key, new byte[100], Precondition.NONE, ttlMillis);
+            ? Writes.delete(key, Conditions.NONE, false)
+            : Writes.put(key, new byte[100], Conditions.NONE, ttlMillis);
     var _ =
         process
             .router()

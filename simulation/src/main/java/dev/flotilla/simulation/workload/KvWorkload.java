@@ -5,11 +5,11 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.history.History;
 import dev.flotilla.history.LinearizabilityChecker;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.history.Verdict;
+import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KvCommandChecker;
@@ -136,7 +136,7 @@ public final class KvWorkload extends Workload {
             pending.refused();
             world.timeline().after(400_000_000L, () -> readFrom(number));
           } else {
-            pending.ok(Operations.answer(answer));
+            pending.ok(Operations.answer(drawn.action(), answer));
             finalReadsLeft--;
             readFrom(number + 1);
           }
@@ -147,8 +147,7 @@ public final class KvWorkload extends Workload {
   Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
     byte[] key = Operations.bytes("crowd-" + random.nextInt(50));
     int ttlMillis = 500 + random.nextInt(4_000);
-    KvRequest put =
-        new KvRequest.Put(key, Operations.bytes("v " + number), Precondition.NONE, ttlMillis);
+    KvRequest put = Writes.put(key, Operations.bytes("v " + number), Conditions.NONE, ttlMillis);
     return () -> {
       var _ = balancer.router().execute(put, CallOptions.DEFAULT);
     };

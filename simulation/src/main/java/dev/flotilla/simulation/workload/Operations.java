@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.history.Action;
 import dev.flotilla.history.Answer;
 import dev.flotilla.history.Condition;
 import dev.flotilla.history.Recorder;
+import dev.flotilla.proto.operation.Conditions;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -41,7 +41,7 @@ final class Operations {
     }
 
     boolean lease() {
-      return request instanceof KvRequest.Get get && get.consistency() == Consistency.LEASE;
+      return request instanceof KvRequest.Read get && get.consistency() == Consistency.LEASE;
     }
 
     boolean conditional() {
@@ -70,13 +70,13 @@ final class Operations {
   }
 
   static Drawn read(String key, Consistency consistency) {
-    KvRequest get = new KvRequest.Get(bytes(key), KvRequest.Get.INLINE_BYTES, consistency);
+    KvRequest get = KvRequest.Read.ofValue(bytes(key), KvRequest.INLINE_BYTES, consistency);
     return new Drawn(key, get, new Action.Get());
   }
 
   private static Drawn put(
       String key, String name, byte[] value, Condition condition, int ttlMillis) {
-    KvRequest put = new KvRequest.Put(bytes(key), value, precondition(condition), ttlMillis);
+    KvRequest put = Writes.put(bytes(key), value, precondition(condition), ttlMillis);
     return new Drawn(key, put, new Action.Put(name, condition));
   }
 
@@ -104,7 +104,7 @@ final class Operations {
     if (random.nextInt(5) == 0) {
       return new Drawn(
           key,
-          new KvRequest.Delete(bytes(key), precondition(condition), values % 2 == 0),
+          Writes.delete(bytes(key), precondition(condition), values % 2 == 0),
           new Action.Delete(condition));
     }
     if (isCounter(key)) {
@@ -126,10 +126,7 @@ final class Operations {
     }
     long by = random.nextInt(-5, 10);
     long min = random.nextBoolean() ? 0 : Long.MIN_VALUE;
-    return new Drawn(
-        key,
-        new KvRequest.Add(bytes(key), by, min, Long.MAX_VALUE, 0),
-        new Action.Increment(by, min));
+    return new Drawn(key, Writes.add(bytes(key), by, min), new Action.Increment(by, min));
   }
 
   /** The name, a space and padding, so that values differ in size. */
@@ -149,12 +146,12 @@ final class Operations {
     };
   }
 
-  private static Precondition precondition(Condition condition) {
+  private static dev.flotilla.proto.kv.v1.Condition precondition(Condition condition) {
     return switch (condition) {
-      case Condition.None none -> Precondition.NONE;
-      case Condition.Absent absent -> Precondition.ABSENT;
-      case Condition.Present present -> Precondition.PRESENT;
-      case Condition.RevisionIs is -> new Precondition.RevisionIs(is.revision());
+      case Condition.None none -> Conditions.NONE;
+      case Condition.Absent absent -> Conditions.ABSENT;
+      case Condition.Present present -> Conditions.PRESENT;
+      case Condition.RevisionIs is -> Conditions.revisionIs(is.revision());
     };
   }
 
@@ -166,9 +163,7 @@ final class Operations {
     String value = "v" + ++values;
     if (values % 4 == 0) {
       return new Drawn(
-          key,
-          new KvRequest.Touch(bytes(key), Precondition.NONE, 50 + random.nextInt(4_000), true),
-          new Action.Get());
+          key, Writes.getAndTouch(bytes(key), 50 + random.nextInt(4_000)), new Action.Get());
     }
     return put(key, value, value(value, random), Condition.NONE, 50 + random.nextInt(4_000));
   }
@@ -180,7 +175,6 @@ final class Operations {
           case KvAnswer.Written written -> written.revision();
           case KvAnswer.Found found -> found.revision();
           case KvAnswer.ConditionFailed failed -> failed.revision();
-          case KvAnswer.Added added -> added.revision();
           case KvAnswer.OutOfBounds refused -> refused.revision();
           case KvAnswer.Returned returned -> returned.revision();
           case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
@@ -191,13 +185,13 @@ final class Operations {
   }
 
   /** Converts an answer of the state machine to one of the history. */
-  static Answer answer(KvAnswer answer) {
+  static Answer answer(Action action, KvAnswer answer) {
     return switch (answer) {
+      case KvAnswer.Written added when action instanceof Action.Increment ->
+          new Answer.Counted(added.revision(), added.existed(), added.result().getNumber());
       case KvAnswer.Written written -> new Answer.Written(written.revision(), written.existed());
       case KvAnswer.ConditionFailed failed -> new Answer.ConditionFailed(failed.revision());
       case KvAnswer.Found found -> new Answer.Found(name(found.value()), found.revision());
-      case KvAnswer.Added added ->
-          new Answer.Counted(added.revision(), added.existed(), added.sum());
       case KvAnswer.OutOfBounds refused -> new Answer.TooLow(refused.revision(), refused.value());
       case KvAnswer.Absent absent -> new Answer.Absent();
       case KvAnswer.Returned returned ->

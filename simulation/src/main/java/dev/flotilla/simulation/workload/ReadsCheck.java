@@ -30,7 +30,6 @@ final class ReadsCheck {
         switch (answer) {
           case KvAnswer.Written written -> written.revision();
           case KvAnswer.Found found -> found.revision();
-          case KvAnswer.Added added -> added.revision();
           case KvAnswer.ConditionFailed failed -> failed.revision();
           default -> 0;
         };

@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.Router;
+import dev.flotilla.history.Action;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Mark;
@@ -92,9 +93,7 @@ final class SimulatedClient extends SequentialClient {
     @Nullable CallerIdentity identity = null;
     if (assignsOwnSeq && drawn.request().command()) {
       boolean reuse =
-          seq > 0
-              && drawn.request() instanceof KvRequest.Put
-              && random.nextInt(REUSE_SEQ_EVERY) == 0;
+          seq > 0 && drawn.action() instanceof Action.Put && random.nextInt(REUSE_SEQ_EVERY) == 0;
       seq = reuse ? seq : seq + 1;
       identity = new CallerIdentity(clientHigh, clientLow, seq, Math.min(ackedBelow, seq));
     }
@@ -141,7 +140,7 @@ final class SimulatedClient extends SequentialClient {
       unknownSeq = 0;
     }
     ackedBelow = unknownSeq == 0 ? seq + 1 : unknownSeq;
-    end(call, pending -> pending.ok(Operations.answer(answer)));
+    end(call, pending -> pending.ok(Operations.answer(call.drawn().action(), answer)));
   }
 
   private void mark(Call call, KvAnswer answer) {
@@ -155,9 +154,10 @@ final class SimulatedClient extends SequentialClient {
       }
       case KvAnswer.Absent absent -> marks.hit(Mark.READ_ABSENT);
       case KvAnswer.ConditionFailed failed -> marks.hit(Mark.COMPARE_FAILED);
+      case KvAnswer.Written _ when call.drawn().action() instanceof Action.Increment ->
+          marks.hit(Mark.COUNTER_ADDED);
       case KvAnswer.Written written ->
           marks.hitIf(call.drawn().conditional(), Mark.COMPARE_SUCCEEDED);
-      case KvAnswer.Added added -> marks.hit(Mark.COUNTER_ADDED);
       case KvAnswer.OutOfBounds refused -> marks.hit(Mark.COUNTER_OUT_OF_BOUNDS);
       case KvAnswer.Returned returned -> marks.hit(Mark.VALUE_TAKEN);
       case KvAnswer.Keys _, KvAnswer.Failed _ -> {}

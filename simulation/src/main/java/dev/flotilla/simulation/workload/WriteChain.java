@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Precondition;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.model.MvccRequests;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Topology;
@@ -107,8 +107,7 @@ public final class WriteChain {
       return;
     }
     KvRequest put =
-        new KvRequest.Put(
-            write.key().toByteArray(), write.value().toByteArray(), Precondition.NONE, 0);
+        Writes.put(write.key().toByteArray(), write.value().toByteArray(), Conditions.NONE, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
     balancer.<KvAnswer>call(
         reply -> {

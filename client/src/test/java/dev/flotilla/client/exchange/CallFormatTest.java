@@ -1,0 +1,128 @@
+package dev.flotilla.client.exchange;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import com.google.protobuf.UnknownFieldSet;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A write passes through an exchange, and its caller gets nothing else into the log. */
+final class CallFormatTest {
+  private static final UnknownFieldSet UNKNOWN =
+      UnknownFieldSet.newBuilder()
+          .addField(999, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+          .build();
+
+  /** One command of each operation on a key, with a value in every field. */
+  static List<Command> writes() {
+    return Command.getDescriptor().getOneofs().getFirst().getFields().stream()
+        .map(field -> fill(Command.newBuilder(), field).build())
+        .map(Command.class::cast)
+        .filter(command -> CommandOperation.of(command).isOnKey())
+        .toList();
+  }
+
+  private static Message.Builder fill(Message.Builder message, FieldDescriptor field) {
+    if (field.isRepeated()) {
+      return message;
+    }
+    return message.setField(
+        field,
+        switch (field.getJavaType()) {
+          case MESSAGE -> {
+            Message.Builder inner = message.newBuilderForField(field);
+            field.getMessageType().getFields().forEach(own -> fill(inner, own));
+            yield inner.build();
+          }
+          case BYTE_STRING -> ByteString.copyFromUtf8(field.getName());
+          case BOOLEAN -> true;
+          case INT -> field.getNumber();
+          case LONG -> (long) field.getNumber();
+          default -> throw new AssertionError("no example for " + field);
+        });
+  }
+
+  private static Message withUnknownFields(Message message) {
+    Message.Builder changed = message.toBuilder().setUnknownFields(UNKNOWN);
+    message
+        .getAllFields()
+        .forEach((field, value) -> {
+          if (value instanceof Message inner) {
+            changed.setField(field, withUnknownFields(inner));
+          }
+        });
+    return changed.build();
+  }
+
+  private static Call sent(Command command) {
+    return CallFormat.call(new KvRequest.Write(command)).build();
+  }
+
+  private static Command received(Call call) {
+    return ((KvRequest.Write) CallFormat.request(call)).message();
+  }
+
+  @ParameterizedTest
+  @MethodSource("writes")
+  void everyFieldOfAWriteArrives(Command write) {
+    assertThat(received(sent(write))).isEqualTo(write);
+  }
+
+  @ParameterizedTest
+  @MethodSource("writes")
+  void noUnknownFieldArrives(Command write) {
+    Call call = (Call) withUnknownFields(sent(write));
+
+    assertThat(received(call).toByteString()).isEqualTo(write.toByteString());
+  }
+
+  /** Sessions hold fingerprints of the commands that a balancer of 0.3.0 made of these calls. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          add { delta: 1 }                        | add { delta: 1 min: -9223372036854775808 max: 9223372036854775807 }
+          add { min: 0 }                          | add { min: 0 max: 9223372036854775807 }
+          add { max: 0 }                          | add { min: -9223372036854775808 max: 0 }
+          put { condition {} }                    | put {}
+          put { condition { revision_is: 0 } }    | put { condition { revision_is: 0 } }
+          put { condition { absent: false } }     | put { condition { absent: true } }
+          delete {}                               | delete { condition {} }
+          delete { condition { present: false } } | delete { condition { present: true } }
+          touch { condition { present: false } }  | touch { condition { present: true } }
+          id { seq: 7 acked_below: 7 } put {}     | put {}
+          """)
+  void aCallBecomesTheCommandThatItAlwaysHas(String call, String command) throws Exception {
+    assertThat(received(TextFormat.parse(call, Call.class)))
+        .isEqualTo(TextFormat.parse(command, Command.class));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "put { ttl_millis: 0x8000000000000000 }",
+        "put { restored_revision: 0x8000000000000000 }",
+        "add { ttl_millis: 0x8000000000000000 }",
+        "touch { ttl_millis: 0x8000000000000000 }"
+      })
+  void aNumberOutOfRangeIsRefused(String text) throws Exception {
+    Call call = TextFormat.parse(text, Call.class);
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> CallFormat.request(call))
+        .withMessage("a time to live or a revision is out of range");
+  }
+}

@@ -1,0 +1,62 @@
+package dev.flotilla.balancer.api;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import dev.flotilla.client.routing.KvRequest.Write;
+import dev.flotilla.proto.kv.v1.Add;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Touch;
+
+/**
+ * Builds the writes of the HTTP API; kv.proto explains their fields. Arrays are not copied and must
+ * not be changed afterwards.
+ */
+public final class Writes {
+  private Writes() {}
+
+  public static Write put(byte[] key, byte[] value, Condition condition, long ttlMillis) {
+    Put.Builder put =
+        Put.newBuilder()
+            .setKey(unsafeWrap(key))
+            .setValue(unsafeWrap(value))
+            .setTtlMillis(ttlMillis);
+    if (condition.getTestCase() != Condition.TestCase.TEST_NOT_SET) {
+      put.setCondition(condition); // an empty one would take room in the log
+    }
+    return new Write(Command.newBuilder().setPut(put));
+  }
+
+  public static Write delete(byte[] key, Condition condition, boolean returnValue) {
+    Delete.Builder delete =
+        Delete.newBuilder()
+            .setKey(unsafeWrap(key))
+            .setCondition(condition)
+            .setReturnValue(returnValue);
+    return new Write(Command.newBuilder().setDelete(delete));
+  }
+
+  public static Write touch(byte[] key, Condition condition, long ttlMillis, boolean returnValue) {
+    Touch.Builder touch =
+        Touch.newBuilder()
+            .setKey(unsafeWrap(key))
+            .setCondition(condition)
+            .setTtlMillis(ttlMillis)
+            .setReturnValue(returnValue);
+    return new Write(Command.newBuilder().setTouch(touch));
+  }
+
+  /** Both bounds are always sent: a session recognises a retry only if it has the same fields. */
+  public static Write add(byte[] key, long delta, long min, long max, long ttlMillis) {
+    Add.Builder add =
+        Add.newBuilder()
+            .setKey(unsafeWrap(key))
+            .setDelta(delta)
+            .setMin(min)
+            .setMax(max)
+            .setTtlMillis(ttlMillis);
+    return new Write(Command.newBuilder().setAdd(add));
+  }
+}

@@ -1,0 +1,73 @@
+package dev.flotilla.balancer.exchange;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.proto.exchange.v1.Answer;
+import dev.flotilla.proto.exchange.v1.Call;
+import dev.flotilla.proto.exchange.v1.CommandId;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** A caller's message passes through to its group, but not past the gate. */
+final class ExchangeCallsTest {
+  private final List<KvRequest> sent = new ArrayList<>();
+  private final KvService groups =
+      new NoGroups() {
+        @Override
+        public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+          sent.add(request);
+          return CompletableFuture.completedFuture(new KvAnswer.Written(1, 2, 3, true, 4));
+        }
+      };
+  private final Gate gate = TestGates.open(groups, TestGates.LIMITS, new SimpleMeterRegistry());
+
+  private Answer answer(String text) throws TextFormat.ParseException {
+    Call call =
+        TextFormat.parse(text, Call.class).toBuilder()
+            .setTimeoutMillis(1_000)
+            .setId(CommandId.newBuilder().setClientIdLow(1).setSeq(1))
+            .build();
+    try (Permit permit = gate.enter(gate.connect("somebody"))) {
+      return new ExchangeCalls(groups, null, null, null).execute(call, permit, 0).join().build();
+    }
+  }
+
+  /** Clients of 0.3.0 choose their result by the kind. */
+  @Test
+  void onlyAnAddIsAnsweredWithASum() throws Exception {
+    String expected = "group: 1 term: 2 key { revision: 3 existed: true %s }";
+
+    assertThat(answer("add { key: 'k' }"))
+        .isEqualTo(
+            TextFormat.parse(expected.formatted("kind: KIND_ADDED number: 4"), Answer.class));
+    assertThat(answer("put { key: 'k' }"))
+        .isEqualTo(TextFormat.parse(expected.formatted("kind: KIND_WRITTEN"), Answer.class));
+  }
+
+  @Test
+  void keysAndValuesOfTheWrongSizeAreNotSent() throws Exception {
+    String longKey = "k".repeat(TestGates.LIMITS.maxKeyBytes() + 1);
+    String longValue = "v".repeat(TestGates.LIMITS.maxValueBytes() + 1);
+
+    for (String write : List.of("put", "delete", "add", "touch")) {
+      assertThat(answer(write + " {}").getFailure().getMessage()).isEqualTo("the key is empty");
+      assertThat(answer(write + " { key: '" + longKey + "' }").getFailure().getMessage())
+          .isEqualTo("the key has 4097 bytes, more than 4096");
+    }
+    assertThat(answer("put { key: 'k' value: '" + longValue + "' }").getFailure().getMessage())
+        .isEqualTo("the value has 1048577 bytes, more than 1048576");
+    assertThat(sent).isEmpty();
+  }
+}

@@ -1,0 +1,17 @@
+package dev.flotilla.proto.operation;
+
+import dev.flotilla.proto.kv.v1.Condition;
+
+/** The conditions on a key under which a write takes effect. */
+public final class Conditions {
+  public static final Condition NONE = Condition.getDefaultInstance();
+  public static final Condition ABSENT = Condition.newBuilder().setAbsent(true).build();
+  public static final Condition PRESENT = Condition.newBuilder().setPresent(true).build();
+
+  private Conditions() {}
+
+  /** The key is present with exactly this revision. */
+  public static Condition revisionIs(long revision) {
+    return Condition.newBuilder().setRevisionIs(revision).build();
+  }
+}

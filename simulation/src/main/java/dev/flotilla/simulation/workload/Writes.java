@@ -1,0 +1,41 @@
+package dev.flotilla.simulation.workload;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import dev.flotilla.client.routing.KvRequest.Write;
+import dev.flotilla.proto.kv.v1.Add;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.proto.operation.Conditions;
+
+/** The writes of simulated clients. */
+final class Writes {
+  private Writes() {}
+
+  static Write put(byte[] key, byte[] value, Condition condition, long ttlMillis) {
+    Put.Builder put = Put.newBuilder().setKey(unsafeWrap(key)).setValue(unsafeWrap(value));
+    if (!condition.equals(Conditions.NONE)) {
+      put.setCondition(condition);
+    }
+    return new Write(Command.newBuilder().setPut(put.setTtlMillis(ttlMillis)));
+  }
+
+  static Write delete(byte[] key, Condition condition, boolean returnValue) {
+    Delete.Builder delete = Delete.newBuilder().setKey(unsafeWrap(key)).setCondition(condition);
+    return new Write(Command.newBuilder().setDelete(delete.setReturnValue(returnValue)));
+  }
+
+  static Write getAndTouch(byte[] key, long ttlMillis) {
+    Touch.Builder touch = Touch.newBuilder().setKey(unsafeWrap(key)).setCondition(Conditions.NONE);
+    return new Write(
+        Command.newBuilder().setTouch(touch.setTtlMillis(ttlMillis).setReturnValue(true)));
+  }
+
+  static Write add(byte[] key, long delta, long min) {
+    Add.Builder add = Add.newBuilder().setKey(unsafeWrap(key)).setDelta(delta);
+    return new Write(Command.newBuilder().setAdd(add.setMin(min).setMax(Long.MAX_VALUE)));
+  }
+}
